@@ -12,12 +12,13 @@ pub(crate) const MOST_LINES: usize = 10;
 const ROW: usize = 90;
 
 /// By checker, the most telling first. A warning that has none is among the rest.
-const NEXT_STEPS: [(&str, &str); 27] = [
+const NEXT_STEPS: [(&str, &str); 28] = [
     ("no-flow", "Record a visit that writes, and then lists what it has written"),
     ("failing-requests", "Run `seedstorm test --dry-run`, and mend those steps"),
     ("outdated-case", "Make the case fit the system file, or delete it"),
     ("process-ends", "Read the program's last lines with --logs"),
     ("leak", "Release it when the request ends"),
+    ("stuck-request", "Unless that is meant, give back connections and locks on every path"),
     ("slow-recovery", "Give each call and each wait for a connection a timeout"),
     ("starvation", "Take only one connection or lock at a time"),
     ("blocked-by-start", "Run migrations in a job, or give them a short `lock_timeout`"),

@@ -142,8 +142,8 @@ pub(crate) struct Service {
     pub(crate) attempts: Vec<u64>,
     /// The reads that were sent during the fault.
     pub(crate) bystanders: Vec<(usize, Answer)>,
-    /// The steps that were not served after it.
-    pub(crate) unserved: Vec<(usize, Answer)>,
+    /// The last answers to the steps that were sent after it.
+    pub(crate) afterwards: Vec<(usize, Answer)>,
     /// By how much the [stocks](crate::Stocks) have grown.
     pub(crate) growth: Vec<((usize, String), u64)>,
     /// For each request, how often it has sent each shape.

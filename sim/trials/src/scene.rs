@@ -27,6 +27,8 @@ pub struct Request {
     pub(crate) overtakes: bool,
     /// The clocks leap so often before it, for a job that waits for its time.
     pub(crate) leaps: usize,
+    /// In a scene of service, its form is loaded again for each copy.
+    pub(crate) reloads: bool,
 }
 
 impl From<usize> for Request {

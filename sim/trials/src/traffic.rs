@@ -1,6 +1,7 @@
 //! What the rehearsal has heard of the calls of each step: what they cost, and what the trials of service aim at. Pure.
 
 use crate::rehearsal::{Effect, Part, Rehearsal, Touch, bare};
+use crate::scene::{Aim, Scene};
 use crate::subjects::route;
 use reports::record::{Cost, StepCost};
 use seedstorm_protocols::Protocol;
@@ -31,6 +32,14 @@ impl Rehearsal {
             it.act == Act::Send && self.is_news(it) && (it.statement.does_work || it.statement.is_opaque)
         };
         self.parts[step].own.iter().enumerate().filter(move |it| is_a_call(it.1))
+    }
+
+    /// Whether the request of a scene makes the call of its aim inside a transaction.
+    pub(crate) fn is_aimed_into_a_transaction(&self, scene: &Scene) -> bool {
+        let own = &self.parts[scene.requests[0].step].own;
+        (0..own.len())
+            .find(|it| scene.aim.as_ref() == Some(&Aim::at(own, *it)))
+            .is_some_and(|it| is_in_another_transaction(own, it))
     }
 
     fn ways(&self, step: usize) -> Ways<'_> {

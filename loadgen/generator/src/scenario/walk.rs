@@ -330,11 +330,15 @@ impl Visitor {
             })
         });
         reply.failure = found.as_ref().err().cloned();
-        match reply.failure {
+        match &mut reply.failure {
+            // A refusal may lack the id of its request.
+            Some((failure @ Failure::Timeout, _)) if call.is_on_a_socket && reply.status.is_some() => {
+                *failure = Failure::Unexpected
+            }
             Some((Failure::Connect | Failure::Timeout | Failure::Transport, _)) => reply.status = None,
             // A redirect that cannot be followed is still an answer.
             Some((Failure::Status(status), _)) if reply.status.is_none() => {
-                (reply.status, reply.location) = (Some(status), Some(message.path.clone()));
+                (reply.status, reply.location) = (Some(*status), Some(message.path.clone()));
             }
             _ => {}
         }

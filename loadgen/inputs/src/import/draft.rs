@@ -170,7 +170,7 @@ impl Step {
             lines.push(format!("method = {}", quoted(&self.method)));
         }
         lines.push(format!("path = {}", quoted(&self.path)));
-        lines.extend(self.message.iter().flat_map(Message::lines));
+        lines.extend(self.message.iter().flat_map(|it| it.lines(!self.extract.is_empty())));
         lines.extend((self.user > 0).then(|| format!("user = {}", self.user + 1)));
         let own = self.headers.iter().filter(|(name, _)| !shared.contains_key(name.as_str()));
         lines.extend(own.map(|(name, value)| format!("headers.{} = {}", key(name), quoted(value))));
@@ -221,13 +221,13 @@ impl Step {
 }
 
 impl Message {
-    fn lines(&self) -> impl Iterator<Item = String> {
+    /// Other messages may come before the one that a value is taken from.
+    fn lines(&self, extracts: bool) -> impl Iterator<Item = String> {
+        let wait = (extracts || self.answer.is_some()).then(|| "wait = \"10s\"".to_owned());
         let opening = self.is_opening.then(|| "opening = true".to_owned());
-        let answer = self
-            .answer
-            .iter()
-            .map(|(at, value)| format!("json.{} = {}\nwait = \"10s\"", key(at), value.as_a_check()));
-        ["websocket = true".to_owned()].into_iter().chain(opening).chain(answer)
+        let answer =
+            self.answer.iter().map(|(at, value)| format!("json.{} = {}", key(at), value.as_a_check()));
+        ["websocket = true".to_owned()].into_iter().chain(opening).chain(answer).chain(wait)
     }
 }
 

@@ -45,7 +45,13 @@ pub(super) fn has_word(text: &str, value: &str) -> bool {
 
 /// A key with a digit in it may be an id.
 pub(super) fn outline(body: &str) -> Option<Outline> {
-    let fields = serde_json::from_str::<BTreeMap<String, Value>>(body).ok()?.into_iter();
+    // A packet of Socket.IO has a number before its list.
+    let fields = match serde_json::from_str(body.trim_start_matches(|it: char| it.is_ascii_digit())).ok()? {
+        Value::Object(fields) => fields,
+        Value::Array(mut items) if !body.starts_with('[') => items.pop()?.as_object()?.clone(),
+        _ => return None,
+    };
+    let fields = fields.into_iter();
     Some(fields.filter(|it| !it.0.contains(char::is_numeric)).map(|(key, it)| (key, it == false)).collect())
 }
 
@@ -55,7 +61,8 @@ impl Recheck {
         self.leads.keys().map(|(step, _)| step + 1).max().unwrap_or(0)
     }
 
-    /// The values that their replies no longer have. A short one or a number counts only if its step has failed too.
+    /// The values that their replies no longer have. A short one, a number, or a part of a text counts only if
+    /// its step has failed too.
     pub fn missing_links(&self, replies: &[Replayed]) -> MissingLinks {
         let is_missing = |((taker, value), giver): &(&(usize, String), &Giver)| {
             let Some((_, Some([location, body]))) = replies.get(giver.step) else { return false };
@@ -64,7 +71,9 @@ impl Recheck {
             // An item may only have moved in its list.
             let has_moved =
                 value.len() >= TELLING && [location, body].iter().any(|text| has_word(text, value));
-            let is_a_word = value.len() >= TELLING && value.parse::<f64>().is_err();
+            // A word may have stood in a text by chance.
+            let is_a_word =
+                value.len() >= TELLING && value.parse::<f64>().is_err() && giver.pointer.is_some();
             now.as_ref() != Some(value)
                 && !has_moved
                 && (is_a_word || replies.get(*taker).is_some_and(|it| !it.0))

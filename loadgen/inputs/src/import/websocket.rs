@@ -55,7 +55,9 @@ fn answer<'a>(sent: &Value, later: &'a [Value]) -> Option<(&'a Value, Option<(&'
         IDS.into_iter().find_map(|at| Some((at, request.pointer(at).filter(|it| !it.is_null())?.clone())));
     let has_it = |it: &&Value| id.as_ref().is_some_and(|(at, id)| json(it).pointer(at) == Some(id));
     let own = later.iter().take(64).filter(|it| it["type"] == "receive").find(has_it);
-    let next = || later.iter().take_while(|it| it["type"] == "receive").find(|it| !is_a_heartbeat(it));
+    // A message without a word in it is of the protocol, and may only have come late.
+    let replies = later.iter().take_while(|it| it["type"] == "receive").filter(|it| !is_a_heartbeat(it));
+    let next = || replies.min_by_key(|it| words(it).is_empty());
     own.map(|it| (it, id.clone())).or_else(|| Some((next()?, None)))
 }
 

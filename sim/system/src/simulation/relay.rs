@@ -12,6 +12,7 @@ use rt::sim::outside;
 use rt::time::sleep;
 use seedstorm::Verdict;
 use seedstorm::plan::{START_DATE, date_in_digits};
+use seedstorm_template::secrets::{MASK, Secrets, find};
 use std::collections::BTreeMap;
 use std::net::SocketAddr;
 use std::sync::atomic::{AtomicU64, Ordering::Relaxed};
@@ -24,6 +25,8 @@ use tokio::io::{AsyncReadExt, AsyncWriteExt};
 const TICK: Duration = Duration::from_millis(2);
 /// A program may print its error only after its reply.
 const LOGGING_MS: u64 = 100;
+/// The last lines of a log are about no earlier input.
+const QUOTED_INPUTS: usize = 500;
 const CHUNK: usize = 64 << 10;
 
 /// What happens outside. The first number is that of a connection.
@@ -156,7 +159,16 @@ impl Relay {
         let failure = self.failure.lock().take_if(|it| it.1 + LOGGING_MS <= date_ms);
         let machine =
             failure.and_then(|(server, _)| context.system.machines.iter().find(|it| it.host == server.ip()));
-        machine.inspect(|it| self.tell(Output::Log(context.notes().last_lines(&it.name))));
+        let Some(log) = machine.map(|it| context.notes().last_lines(&it.name)) else { return };
+        // A log may quote what the user has sent.
+        let mut secrets = Secrets::default();
+        for (_, input) in self.taken.lock().iter().rev().take(QUOTED_INPUTS) {
+            if let Input::Bytes(_, bytes) = input {
+                let text = String::from_utf8_lossy(bytes);
+                find::in_text(&text).into_iter().for_each(|it| secrets.insert(&text[it]));
+            }
+        }
+        self.tell(Output::Log(secrets.hide(&find::replace(&log, find::in_text(&log), MASK))));
     }
 
     /// From the moment that the system is up until the input ends.

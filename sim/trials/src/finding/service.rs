@@ -68,7 +68,7 @@ impl Wording<'_> {
             let shape = unmasked(&(self.hide)(it.shape()));
             line(it.at_ns, &self.setting.machines[it.actor], format!("gets no reply to {shape}"), Tone::Fault)
         });
-        let later = seen.service.unserved.iter().map(|(step, it)| {
+        let later = seen.service.afterwards.iter().map(|(step, it)| {
             line(it.at_ns, "afterwards", format!("{} ⇒ {}", self.name(*step), it.gist()), Tone::Plain)
         });
         let end = line(seen.at_ns, "", format!("{CHECKER}: {end}"), Tone::Violation);

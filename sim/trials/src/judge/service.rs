@@ -15,6 +15,13 @@ const COPIES: usize = 24;
 /// More than PostgreSQL accepts.
 pub(crate) const MANY_COPIES: usize = 120;
 
+/// A request that is answered within this time has waited for nothing.
+const AT_ONCE_NS: u64 = 200_000_000;
+
+fn answer_to(all: &[(usize, Answer)], step: usize) -> Option<&Answer> {
+    all.iter().find(|it| it.0 == step).map(|it| &it.1)
+}
+
 pub(crate) fn seconds(ns: u64) -> String {
     format!("{} s", (ns + 500_000_000) / 1_000_000_000)
 }
@@ -46,10 +53,19 @@ impl<'a> Judge<'a> {
         self.rehearsal().name(scene.requests[0].step)
     }
 
+    /// The step, with what it takes to send it many times: values of its own, or else a new form.
+    pub(crate) fn repeatable(&self) -> Asked<Request> {
+        let own = self.setting.own();
+        let fresh = self.fresh(&own)?.unwrap_or(own.clone());
+        let reloads = !self.rehearsal().forms_of(own.step).is_empty()
+            && !self.reference(&[own, fresh.clone()], self.memory.depth)?.answers[1].is_success;
+        Ok(Request { reloads, ..fresh })
+    }
+
     /// One scene without an aim for the step, and one for each read that is tried with it.
     pub(crate) fn strains(&self, spec: &TrialSpec, fault: Fault) -> Asked<Vec<Aimed>> {
         let (rehearsal, own) = (self.rehearsal(), self.setting.own());
-        let fresh = self.fresh(&own)?.unwrap_or(own.clone());
+        let fresh = self.repeatable()?;
         let aimed = |(step, is_novel): (usize, bool)| {
             let scene = Scene {
                 requests: vec![if step == own.step { fresh.clone() } else { Request::from(step) }],
@@ -72,41 +88,46 @@ impl<'a> Judge<'a> {
         occasion: String,
         fix: &'static str,
     ) -> Asked<Option<Alarm>> {
-        let unserved = |scene: &Scene| Ok(&self.see(scene)?.get().service.unserved);
-        if unserved(scene)?.is_empty() {
+        let afterwards = |scene: &Scene| Ok(&self.see(scene)?.get().service.afterwards[..]);
+        let failed = Vec::from_iter(afterwards(scene)?.iter().filter(|it| !it.1.is_served()));
+        if failed.is_empty() {
             return Ok(None);
         }
-        let (rehearsal, spared) = (self.rehearsal(), scene.spared());
-        let (scene, occasion, fix) = match unserved(&spared)?.is_empty() {
-            true => (scene, occasion, fix),
-            // A write may fail only for coming twice.
-            false if unserved(&spared)?.iter().all(|it| rehearsal.writes(it.0)) => return Ok(None),
-            false => {
-                let occasion = format!("`{}` was sent again and again", self.name_of(scene));
-                (
-                    &spared,
-                    occasion,
-                    "give back connections and locks on every path, also if the request is refused.",
-                )
-            }
+        let (rehearsal, name) = (self.rehearsal(), self.name_of(scene));
+        let (usual, restarted) =
+            (afterwards(&scene.spared())?, afterwards(&scene.varied(Variation::Restart))?);
+        // A refusal after a restart may only mean that a session or a form is gone.
+        let is_repaired = |step: usize| {
+            let is_usual = |it: &Answer| {
+                it.is_served() && answer_to(usual, step).is_some_and(|usual| usual.status == it.status)
+            };
+            answer_to(restarted, step).is_some_and(|it| it.is_success || is_usual(it))
         };
-        let repaired = unserved(&scene.varied(Variation::Restart))?;
-        let Some((step, answer)) =
-            unserved(scene)?.iter().find(|own| repaired.iter().all(|it| it.0 != own.0))
-        else {
-            return Ok(None);
-        };
-        let effect = format!("{occasion}, `{}` gets {}", rehearsal.name(*step), answer.gist());
-        Ok(Some(match unserved(&scene.at(Depth::Aged))?.iter().any(|it| it.0 == *step) {
-            true => {
-                let headline = format!("After {effect} until the application is restarted.");
-                let what = format!("service after {}", rehearsal.action_name(scene.requests[0].step));
-                Alarm::new(scene, Flaw::Broken { what, headline, fix })
-            }
-            false => {
-                let sentence = format!("after {effect} for more than {} s", RECOVERY.as_secs());
-                Alarm::degraded(scene, "slow-recovery", self.name_of(scene), sentence)
-            }
-        }))
+        let Some((step, answer)) = failed.iter().find(|it| is_repaired(it.0)) else { return Ok(None) };
+        let effect = format!("`{}` gets {}", rehearsal.name(*step), answer.gist());
+        let warn = |checker, sentence| Ok(Some(Alarm::degraded(scene, checker, name, sentence)));
+        let (seen, is_a_write) =
+            (&self.see(scene)?.get().service, failed.iter().all(|it| rehearsal.writes(it.0)));
+        if answer_to(usual, *step).is_some_and(|it| !it.is_served()) {
+            // A write may fail only for coming twice, and a read for a quota.
+            let sentence = format!(
+                "after {} `{name}` in turn, {effect} until the application is restarted",
+                scene.copies
+            );
+            return if is_a_write { Ok(None) } else { warn("stuck-request", sentence) };
+        } else if answer_to(afterwards(&scene.at(Depth::Aged))?, *step).is_some_and(Answer::is_served) {
+            return warn(
+                "slow-recovery",
+                format!("after {occasion}, {effect} for more than {} s", RECOVERY.as_secs()),
+            );
+        }
+        let sentence = format!("{occasion}, {effect} until the application is restarted");
+        // An application may keep the first answer for a key, also if that is an error.
+        let is_at_once = |it: &Answer| it.status == answer.status && it.took_ns() < AT_ONCE_NS;
+        if seen.hits == 1 && is_a_write && seen.copies.iter().skip(1).all(is_at_once) {
+            return warn("stuck-request", format!("after {sentence}"));
+        }
+        let what = format!("service after {}", rehearsal.action_name(scene.requests[0].step));
+        Ok(Some(Alarm::new(scene, Flaw::Broken { what, headline: format!("After {sentence}."), fix })))
     }
 }

@@ -1,7 +1,7 @@
 //! A request is held while its machine is stopped in order, or while another instance starts.
 
 use super::{Aimed, Kind, OF_SERVICE, once};
-use crate::judge::{Alarm, Asked, Judge, seconds};
+use crate::judge::{Alarm, Asked, Flaw, Judge, seconds};
 use crate::observation::{Answer, Observation};
 use crate::scene::{Aim, Depth, Fault, Scene};
 use crate::spec::TrialSpec;
@@ -9,8 +9,8 @@ use seedstorm_protocols::trace::{Act, Event};
 
 /// A migration with a short `lock_timeout` keeps others waiting for less.
 const BLOCKED_NS: u64 = 3_000_000_000;
-/// Of the transactions of a step and of its job.
-const MOST_COMMITS: usize = 2;
+/// Of the transactions of a step and of its job, and the calls of that.
+const MOST_COMMITS: usize = 4;
 
 pub(super) const KIND: Kind = Kind {
     title: "deploy",
@@ -31,10 +31,16 @@ fn scenes(judge: &mut Judge<'_>, _: &TrialSpec) -> Asked<Vec<Aimed>> {
     let is_work = |it: &Event| rehearsal.is_news(it) && (it.act == Act::Send && it.statement.does_work || rehearsal.is_in_a_data_file(it));
     // A proxy only passes the request on.
     let is_passed_on = |it: &Event| !it.is_external && it.file().is_none() && rehearsal.protocol_of(&it.peer).is_none();
-    let first = events.iter().position(|it| is_work(it) && !is_passed_on(it) && it.at_ns < seen.answers[0].at_ns);
+    let work = Vec::from_iter((0..events.len()).filter(|it| is_work(&events[*it]) && events[*it].at_ns < seen.answers[0].at_ns));
+    let first = work.iter().copied().find(|it| !is_passed_on(&events[*it]));
+    // A stop that comes after an effect has no way back.
+    let is_an_effect = |it: &usize| events[*it].is_external && events[*it].statement.commits && Some(*it) != first;
+    let stops = first.into_iter().chain(work.iter().rev().skip(1).copied().find(is_an_effect));
     let holds_a_lock = |(place, commit): &(usize, &Event)| {
         let is_with_it = |it: &Event| (it.connection, it.statement.transaction) == (commit.connection, commit.statement.transaction);
-        commit.statement.ends_its_transaction && events[..*place].iter().any(|it| is_with_it(it) && is_work(it))
+        // A job that calls out has taken a lease on its work.
+        commit.is_external && is_work(commit) && commit.at_ns > seen.answers[0].at_ns
+            || commit.statement.ends_its_transaction && events[..*place].iter().any(|it| is_with_it(it) && is_work(it))
     };
     let commits = events.iter().enumerate().filter(holds_a_lock).filter(|_| rehearsal.newcomer().is_some());
     let aimed = |(place, fault): (usize, Fault)| {
@@ -44,7 +50,7 @@ fn scenes(judge: &mut Judge<'_>, _: &TrialSpec) -> Asked<Vec<Aimed>> {
         Aimed { at, scene, is_likely }
     };
     let starts = commits.rev().take(MOST_COMMITS).map(|it| (it.0, Fault::Start));
-    Ok(first.map(|it| (it, Fault::Stop)).into_iter().chain(starts).map(aimed).collect())
+    Ok(stops.map(|it| (it, Fault::Stop)).chain(starts).map(aimed).collect())
 }
 
 /// A poller commits too, so a commit goes by the statement before it.
@@ -79,8 +85,10 @@ fn judge(judge: &mut Judge<'_>, scene: &Scene) -> Asked<Vec<Alarm>> {
         let sentence = format!("if an instance starts while `{name}` is in a transaction, `{read}` on another {effect}");
         alarms.push(Alarm::degraded(&scene, "blocked-by-start", "", sentence));
     }
+    // A stop and a start write rows of their own, but a refusal has to be without effect.
+    let counts = |it: &Alarm| it.flaw.fails() || it.flaw == Flaw::RepairedByRetry || it.flaw == Flaw::OnlyStored && !answer.is_success;
     // A request that is cut off leaves what a kill does, and that has its own trial.
-    let damage = if answer.status.is_some() { judge.judge(&scene)?.filter(|it| it.flaw.fails()) } else { None };
+    let damage = if answer.status.is_some() { judge.judge(&scene)?.filter(counts) } else { None };
     if damage.is_some() && judge.has_the_usual_state(&scene.spared())? {
         alarms.extend(damage);
     }

@@ -12,6 +12,7 @@ use std::time::{Duration, UNIX_EPOCH};
 
 /// Each is a little longer than a lifetime of its name.
 const WAITS_S: [(u64, &str); 3] = [(3660, "an hour"), (25 * 3600, "a day"), (32 * 86_400, "a month")];
+const FAILS_LATER: &str = "fails-later";
 const FIX: &str = "renew what a program keeps before it expires, or when it is refused: tokens, connections and dates.";
 
 pub(super) const KIND: Kind = Kind {
@@ -49,46 +50,73 @@ fn showing_the_first_day<'c>(judge: &Judge<'_>, answer: &'c Answer) -> BTreeSet<
     answer.cells.iter().filter(|it| it.1.contains(&day[..10])).map(|it| &it.0).collect()
 }
 
+/// Rows of that day are as usual. Only a value that a restart changes was kept in a program.
+fn stale_date(judge: &Judge<'_>, scene: &Scene) -> Asked<Option<Alarm>> {
+    let last = |scene: &Scene| Ok(&judge.see(scene)?.get().service.copies[scene.waits_s.len() - 1]);
+    let old = showing_the_first_day(judge, last(scene)?);
+    if old.is_empty() || !last(scene)?.is_success || scene.waits_s.last() != Some(&WAITS_S[2].0) {
+        return Ok(None);
+    }
+    let (new, name) = (last(&scene.varied(Variation::Restart))?, judge.name_of(scene));
+    let column = old.iter().find(|it| new.columns().contains(*it) && !showing_the_first_day(judge, new).contains(*it));
+    let sentence = column.map(|it| format!("after a month, `{name}` still shows the first day in `{it}`, until a restart"));
+    Ok(sentence.map(|it| Alarm::degraded(scene, FAILS_LATER, name, it)))
+}
+
+/// How a request fares after a wait.
+#[derive(PartialEq)]
+enum Fate {
+    Works,
+    /// It is refused for something other than its login.
+    HasExpired,
+    /// Its first try gets this.
+    Stumbles(String),
+    /// This step, which may be its login, gets this. It is true for a server error, and false for a user who is turned away.
+    Fails(usize, String, bool),
+}
+
+/// After the wait at this place.
+fn fate(judge: &Judge<'_>, scene: &Scene, place: usize) -> Asked<Fate> {
+    let (seen, rehearsal, step) = (&judge.see(scene)?.get().service, judge.rehearsal(), scene.requests[0].step);
+    let (first, last) = (&seen.first_tries[place], &seen.copies[place]);
+    let is_turned_away = rehearsal.is_turned_away(step, last);
+    Ok(match seen.afterwards.first().filter(|_| place + 1 == scene.waits_s.len()) {
+        _ if last.is_success && !is_turned_away => if first.is_served() { Fate::Works } else { Fate::Stumbles(first.gist()) },
+        Some((login, answer)) => Fate::Fails(*login, answer.gist(), true),
+        None if !last.is_served() => Fate::Fails(step, last.gist(), true),
+        None if is_turned_away && !rehearsal.login_before(judge.setting.step).is_empty() => Fate::Fails(step, last.gist(), false),
+        None => Fate::HasExpired,
+    })
+}
+
 fn judge(judge: &mut Judge<'_>, whole: &Scene) -> Asked<Vec<Alarm>> {
-    let (seen, rehearsal, step) = (judge.see(whole)?, judge.rehearsal(), whole.requests[0].step);
-    let works = |it: &Answer| it.is_success && !rehearsal.is_turned_away(step, it);
-    let name = rehearsal.name(step);
     for (place, wait) in whole.waits_s.iter().enumerate() {
-        let Some((_, words)) = WAITS_S.iter().find(|it| it.0 == *wait) else { continue };
-        let scene = Scene { waits_s: whole.waits_s[..=place].to_vec(), ..whole.clone() };
-        let (first, last) = (&seen.service.first_tries[place], &seen.service.copies[place]);
-        let after = |variation| Ok(&judge.see(&scene.varied(variation))?.get().service);
-        let warn = |sentence| Ok(vec![Alarm::degraded(whole, "fails-later", name, format!("after {words}, {sentence}"))]);
-        if works(last) && first.is_served() {
-            // Rows of that day are as usual. Only a value that a restart changes was kept in a program.
-            let old = showing_the_first_day(judge, last);
-            let is_last = place + 1 == whole.waits_s.len() && *wait == WAITS_S[2].0;
-            let new = if is_last && !old.is_empty() { Some(&after(Variation::Restart)?.copies[place]) } else { None };
-            let has_changed = |it: &&&String| new.is_some_and(|new| new.columns().contains(*it) && !showing_the_first_day(judge, new).contains(*it));
-            match old.iter().find(has_changed) {
-                Some(column) => return warn(format!("`{name}` still shows the first day in `{column}`, until a restart")),
-                None => continue,
-            }
-        }
-        let is_unknown = rehearsal.is_turned_away(step, last) && !rehearsal.login_before(judge.setting.step).is_empty();
-        let has_expired = !works(last) && last.is_served() && !is_unknown;
-        if has_expired || !works(&judge.see(&whole.spared())?.service.copies[place]) {
+        let Some(rank) = WAITS_S.iter().position(|it| it.0 == *wait) else { continue };
+        if matches!(fate(judge, whole, place)?, Fate::Works | Fate::HasExpired) || fate(judge, &whole.spared(), place)? != Fate::Works {
             continue;
         }
+        let shorter = Scene { waits_s: vec![WAITS_S[rank.saturating_sub(1)].0], ..whole.clone() };
+        if place == 0 && rank > 0 && !matches!(fate(judge, &shorter, 0)?, Fate::Works | Fate::HasExpired) {
+            return Ok(Vec::new());
+        }
         // One leap lets things expire that a timer would have renewed.
-        let gently = after(Variation::Slow)?;
-        let (first, last) = (&gently.first_tries[place], &gently.copies[place]);
-        return match (works(last), first.is_served()) {
-            (true, true) => continue,
-            (true, false) => warn(format!("the first `{name}` gets {}", first.gist())),
-            _ if works(&after(Variation::Restart)?.copies[place]) => {
-                let headline = format!("After {words}, `{name}` gets {} until the application is restarted.", last.gist());
-                let flaw = Flaw::Broken { what: format!("service after {words}"), headline, fix: FIX };
-                Ok(vec![Alarm::new(&scene.varied(Variation::Slow), flaw)])
+        let (scene, words) = (Scene { waits_s: whole.waits_s[..=place].to_vec(), ..whole.clone() }, WAITS_S[rank].1);
+        let (gently, name) = (scene.varied(Variation::Slow), |step| judge.rehearsal().name(step));
+        let warn = |step, sentence| Ok(vec![Alarm::degraded(&gently, FAILS_LATER, name(step), format!("after {words}, {sentence}"))]);
+        return match fate(judge, &gently, place)? {
+            Fate::Works | Fate::HasExpired => {
+                let longer = (rank + 1 < WAITS_S.len()).then(|| format!("no more than {words} passed before `{}`, since a leap of that length breaks it", judge.name_of(whole)));
+                judge.memory.omissions.extend(longer);
+                Ok(Vec::new())
             }
-            _ if last.is_served() => continue,
-            _ => warn(format!("`{name}` gets {}, also after a restart", last.gist())),
+            Fate::Stumbles(gist) => warn(whole.requests[0].step, format!("the first `{}` gets {gist}", judge.name_of(whole))),
+            Fate::Fails(step, gist, _) if fate(judge, &scene.varied(Variation::Restart), place)? == Fate::Works => {
+                let headline = format!("After {words}, `{}` gets {gist} until the application is restarted.", name(step));
+                Ok(vec![Alarm::new(&gently, Flaw::Broken { what: format!("service after {words}"), headline, fix: FIX })])
+            }
+            Fate::Fails(step, gist, true) => warn(step, format!("`{}` gets {gist}, also after a restart", name(step))),
+            Fate::Fails(.., false) => Ok(Vec::new()),
         };
     }
-    Ok(Vec::new())
+    stale_date(judge, whole).map(Vec::from_iter)
 }

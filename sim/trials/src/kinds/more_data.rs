@@ -23,9 +23,8 @@ pub(super) const KIND: Kind = Kind {
 };
 
 fn scenes(judge: &mut Judge<'_>, _: &TrialSpec) -> Asked<Vec<Aimed>> {
-    let own = judge.setting.own();
-    let fresh = judge.fresh(&own)?.unwrap_or(own.clone());
-    let reads = judge.rehearsal().lists_of(own.step).into_iter().take(MOST_READS);
+    let fresh = judge.repeatable()?;
+    let reads = judge.rehearsal().lists_of(fresh.step).into_iter().take(MOST_READS);
     let scene = Scene {
         requests: reads.map(|it| Request { is_unhurried: true, ..it.into() }).collect(),
         lead: (0..TIMES).map(|it| fresh.copy(it)).collect(),

@@ -8,7 +8,6 @@ use crate::observation::Observation;
 use crate::player::AFTERMATH;
 use crate::scene::{Aim, Fault, Scene};
 use crate::spec::TrialSpec;
-use crate::traffic::is_in_another_transaction;
 use seedstorm_protocols::trace::Peer;
 use std::collections::BTreeSet;
 
@@ -63,26 +62,27 @@ fn judge(judge: &mut Judge<'_>, scene: &Scene) -> Asked<Vec<Alarm>> {
     let (checker, words) = match () {
         () if !is_a_store && goes_on && (answer.has_timed_out || after.len() >= MANY_ATTEMPTS) => {
             let [before, after] = [before.len(), after.len()];
-            ("too-many-retries", format!("calls it {before} times, and {after} more in the {} s after its client has gone", AFTERMATH.as_secs()))
+            let end = if answer.has_timed_out { "its client has gone" } else { "it has failed" };
+            ("too-many-retries", format!("calls it {before} times, and {after} more in the {} s after {end}", AFTERMATH.as_secs()))
         }
         () if !is_a_store && before.len() >= MANY_ATTEMPTS => ("too-many-retries", format!("calls it {} times for one request", before.len())),
         () if answer.has_timed_out => ("no-timeout", format!("has not given up after {}", seconds(answer.took_ns()))),
         () => return Ok(Vec::new()),
     };
     let calm = judge.see(&scene.spared())?;
-    let usual = calm.events.iter().filter(|it| it.peer == *peer).count();
-    let is_the_fault = calm.service.copies[0].is_served() && (checker == "no-timeout" || attempts.len() >= 2 * usual);
+    // A health check or a poller calls it too, and may be all that was counted.
+    let (first, later) = calm.events.iter().filter(|it| it.peer == *peer).partition::<Vec<_>, _>(|it| it.at_ns <= calm.answers[0].at_ns);
+    let are_its_own = later.len() < 2 && attempts.len() >= 2 * first.len();
+    let checker = Some(checker).filter(|it| (*it == "no-timeout" || are_its_own) && calm.answers[0].is_served());
     let sentence = format!("while `{server}` {state}, `{name}` {words}");
-    Ok(Vec::from_iter(is_the_fault.then(|| Alarm::degraded(scene, checker, server, sentence))))
+    Ok(Vec::from_iter(checker.map(|checker| Alarm::degraded(scene, checker, server, sentence))))
 }
 
 /// A read that does not need the server waits for it. Any request may have to wait for a thread, so a short wait counts
 /// only behind a single request, or behind an open transaction.
 fn stall(judge: &Judge<'_>, (scene, seen): (&Scene, &Observation), server: &str) -> Asked<Option<Alarm>> {
-    let (rehearsal, step, hits) = (judge.rehearsal(), scene.requests[0].step, seen.service.hits);
-    let own = &rehearsal.parts[step].own;
-    let is_aimed_at = |place: &usize| scene.aim.as_ref() == Some(&Aim::at(own, *place));
-    let holds = (0..own.len()).find(is_aimed_at).is_some_and(|it| is_in_another_transaction(own, it));
+    let (rehearsal, hits) = (judge.rehearsal(), seen.service.hits);
+    let holds = rehearsal.is_aimed_into_a_transaction(scene);
     let least_ns = STALL_NS[usize::from(holds || hits == 1)];
     // Whoever never gives up has a warning for that.
     let gives_up = seen.service.copies.first().is_some_and(|it| !it.has_timed_out);
@@ -93,7 +93,7 @@ fn stall(judge: &Judge<'_>, (scene, seen): (&Scene, &Observation), server: &str)
     }
     let effect = if answer.is_served() { format!("takes {}", seconds(answer.took_ns())) } else { format!("gets {}", answer.gist()) };
     let (name, read, how) = (judge.name_of(scene), rehearsal.name(*read), if holds { " inside a transaction" } else { "" });
-    let waiting = if hits == 1 { format!("one `{name}` waits") } else { format!("{hits} `{name}` wait") };
+    let waiting = if hits == 1 && !holds { format!("one `{name}` waits") } else { format!("{} `{name}` wait", seen.service.copies.len()) };
     let sentence = format!("while {waiting} for `{server}`{how}, `{read}` {effect}, although it does not need that");
     Ok(Some(Alarm::degraded(scene, "stalled-bystander", server, sentence)))
 }

@@ -417,11 +417,18 @@ impl<'a, L: Lab> Player<'a, L> {
         }
     }
 
-    async fn log_in(&self, walk: &mut Walk) {
+    /// Gives the first step of the login that has failed, with its answer.
+    async fn log_in(&self, walk: &mut Walk) -> Option<(usize, Answer)> {
+        let mut failure = None;
         for step in self.rehearsal.login_before(self.step) {
-            insist(self.lab, &self.request(*step), walk, Instant::now() + self.lab.recovery()).await;
+            let reply =
+                insist(self.lab, &self.request(*step), walk, Instant::now() + self.lab.recovery()).await;
+            failure = failure.or(reply
+                .filter(|it| it.failure.is_some())
+                .map(|it| (*step, Answer::of(Some(it), [self.lab.now_ns(); 2]))));
             self.load_the_next_page(*step, walk).await;
         }
+        failure
     }
 
     async fn reload_forms(&self, step: usize, walk: &mut Walk) {

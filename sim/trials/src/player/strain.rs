@@ -1,6 +1,6 @@
 //! Scenes that ask whether the application keeps serving. They look at answers and their times, and at no state.
 
-use super::user::{ask, insist, is_unserved, until};
+use super::user::{ask, insist, until};
 use super::{AN_HOUR, Player, QUIET, Sent};
 use crate::lab::Lab;
 use crate::observation::{Answer, Observation, Service};
@@ -10,7 +10,7 @@ use rt::time::{Instant, sleep, timeout};
 use seedstorm_load::walk::Walk;
 use seedstorm_protocols::trace::Act;
 use std::cell::Cell;
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
 /// A circuit breaker may stay open for a minute.
@@ -39,16 +39,22 @@ impl<L: Lab> Player<'_, L> {
             (self.lab, self.lab.starts(), Observation::default(), self.walk.clone());
         for request in &scene.lead {
             let answer;
-            (answer, walk) = self.submit(request, walk).await;
+            (answer, walk) = self.submit(request, self.with_its_form(request, &walk).await).await;
             seen.service.accepted += usize::from(answer.is_success);
             self.settle(Depth::Stored).await;
+        }
+        let mut walks = Vec::new();
+        while walks.len() < scene.copies
+            && matches!(scene.fault, Some(Fault::Crowd | Fault::Silence | Fault::Absence))
+        {
+            walks.push(self.with_its_form(&scene.requests[0], &walk).await);
         }
         self.arm(scene);
         match scene.fault {
             Some(Fault::Time) => self.wait_and_send(scene, &mut walk, &mut seen).await?,
             Some(Fault::MoreData) => self.count_statements(scene, &walk, &mut seen).await,
-            Some(Fault::Crowd) => self.send_a_crowd(scene, &walk, &mut seen).await,
-            Some(Fault::Silence | Fault::Absence) => self.send_in_vain(scene, &walk, &mut seen).await,
+            Some(Fault::Crowd) => self.send_a_crowd(scene, &walks, &mut seen).await,
+            Some(Fault::Silence | Fault::Absence) => self.send_in_vain(scene, &walks, &mut seen).await,
             _ => self.send_again_and_again(scene, &walk, &mut seen).await,
         }
         lab.set_trap(None);
@@ -61,6 +67,23 @@ impl<L: Lab> Player<'_, L> {
         all.for_each(|it| it.cells.clear());
         seen.answers.extend(seen.service.copies.first().cloned());
         Ok(Observation { at_ns: lab.now_ns(), has_a_start: lab.starts() != starts, ..seen })
+    }
+
+    async fn with_its_form(&self, request: &Request, walk: &Walk) -> Walk {
+        let mut walk = walk.clone();
+        if request.reloads {
+            self.reload_forms(request.step, &mut walk).await;
+        }
+        walk
+    }
+
+    /// Restarts the machines that work on a request. A server that they call keeps its quotas and its tokens.
+    pub(super) async fn restart_those_of(&self, step: usize) -> Result<(), L::Halt> {
+        let actors = self.rehearsal.calls(step).map(|it| it.1.actor);
+        for machine in BTreeSet::from_iter(actors.chain(self.rehearsal.fronts.iter().copied())) {
+            self.lab.stop_one(machine).await;
+        }
+        self.start(Depth::Shown).await.map(drop)
     }
 
     /// The aim counts from here.
@@ -78,17 +101,17 @@ impl<L: Lab> Player<'_, L> {
     }
 
     /// Without its fault, the copies come one after the other.
-    async fn send_a_crowd(&self, scene: &Scene, walk: &Walk, seen: &mut Observation) {
+    async fn send_a_crowd(&self, scene: &Scene, walks: &[Walk], seen: &mut Observation) {
         let lab = self.lab;
         if scene.is_spared {
-            for number in 0..scene.copies {
+            for (number, walk) in walks.iter().enumerate() {
                 seen.service.copies.push(self.send_a_copy(scene, number, walk).await);
             }
             return self.keep_the_events(seen);
         }
         let copy = async |number: usize| {
             sleep(STAGGER * number as u32).await;
-            self.send_a_copy(scene, number, walk).await
+            self.send_a_copy(scene, number, &walks[number]).await
         };
         let conduct = async {
             lab.hold_calls(true);
@@ -108,8 +131,10 @@ impl<L: Lab> Player<'_, L> {
         let (lab, mut before) = (self.lab, None);
         for number in 0..scene.copies {
             before = before.or_else(|| (number == WARM).then(|| lab.stocks()));
+            lab.set_trap(None);
+            let walk = self.with_its_form(&scene.requests[0], walk).await;
             self.arm(scene);
-            let answer = self.send_a_copy(scene, number, walk).await;
+            let answer = self.send_a_copy(scene, number, &walk).await;
             if number == 0 {
                 self.keep_the_events(seen);
             }
@@ -132,25 +157,40 @@ impl<L: Lab> Player<'_, L> {
     }
 
     /// Copies come until one no longer reaches the server, so that a bystander waits for no more than one of them.
-    async fn send_in_vain(&self, scene: &Scene, walk: &Walk, seen: &mut Observation) {
+    async fn send_in_vain(&self, scene: &Scene, walks: &[Walk], seen: &mut Observation) {
         let (lab, sent, is_full) = (self.lab, Cell::new(0), Cell::new(false));
         let copy = async |number: usize| {
             until(|| sent.get() > number || is_full.get()).await;
-            if sent.get() > number { Some(self.send_a_copy(scene, number, walk).await) } else { None }
+            if sent.get() > number {
+                Some(self.send_a_copy(scene, number, &walks[number]).await)
+            } else {
+                None
+            }
+        };
+        // Inside a transaction, the copies may wait for a row instead, each with a connection.
+        let holds = self.rehearsal.is_aimed_into_a_transaction(scene);
+        let progress = || match holds {
+            true => {
+                lab.with_trace(|trace| trace.events.iter().filter(|it| self.rehearsal.is_news(it)).count())
+            }
+            false => lab.attempts().len(),
         };
         let bystanders = async {
-            while sent.get() < scene.copies && (scene.is_spared || lab.attempts().len() >= sent.get()) {
+            while sent.get() < scene.copies {
+                let before = progress();
                 sent.set(sent.get() + 1);
-                let _ = timeout(QUIET, until(|| scene.is_spared || lab.attempts().len() >= sent.get())).await;
+                if timeout(QUIET, until(|| scene.is_spared || progress() > before)).await.is_err() {
+                    break;
+                }
             }
             is_full.set(true);
-            (lab.now_ns(), lab.attempts().len(), self.ask_bystanders(scene, walk).await)
+            (lab.now_ns(), lab.attempts().len(), self.ask_bystanders(scene, &walks[0]).await)
         };
         let (copies, hits, others);
         (copies, (seen.released_ns, hits, others)) =
             join(join_all((0..scene.copies).map(copy)), bystanders).await;
         let copies = Vec::from_iter(copies.into_iter().flatten());
-        if scene.copies == 1 && !copies[0].is_success {
+        if scene.copies == 1 && (scene.is_spared || !copies[0].is_success) {
             sleep(AFTERMATH).await;
         }
         self.keep_the_events(seen);
@@ -169,7 +209,7 @@ impl<L: Lab> Player<'_, L> {
         join_all(sendable.take(MOST_BYSTANDERS).map(one)).await
     }
 
-    /// Notes which of the step and its bystanders are not served again.
+    /// Sends the step and a bystander until they are served again, or their time is up.
     async fn await_recovery(
         &self,
         scene: &Scene,
@@ -178,9 +218,9 @@ impl<L: Lab> Player<'_, L> {
     ) -> Result<(), L::Halt> {
         let lab = self.lab;
         if scene.variation == Variation::Restart {
-            self.restart(false).await?;
+            self.restart_those_of(scene.requests[0].step).await?;
         } else if scene.depth == Depth::Aged {
-            self.pass(AN_HOUR).await;
+            self.pass_in_hops(AN_HOUR).await;
             self.settle(Depth::Shown).await;
         }
         if (scene.variation == Variation::Restart || scene.depth == Depth::Aged)
@@ -192,10 +232,12 @@ impl<L: Lab> Player<'_, L> {
         let reads = scene.bystanders.iter().filter(|it| walk.values_for(&lab.steps()[**it]).is_some());
         let reads = reads.take(1).map(|it| Request { is_unhurried: true, ..(*it).into() });
         for request in [scene.requests[0].copy(scene.copies)].into_iter().chain(reads) {
-            let reply = insist(lab, &request, &mut walk.clone(), deadline).await;
-            if reply.as_ref().is_some_and(|it| is_unserved(it) && it.status != Some(429)) {
-                service.unserved.push((request.step, Answer::of(reply, [lab.now_ns(); 2])));
-            }
+            // A key that a form has given may keep its first answer.
+            let mut walk = self.with_its_form(&Request { reloads: true, ..request.clone() }, &walk).await;
+            let reply = insist(lab, &request, &mut walk, deadline).await;
+            let answer = reply
+                .map(|it| Answer { cells: Default::default(), ..Answer::of(Some(it), [lab.now_ns(); 2]) });
+            service.afterwards.extend(answer.map(|it| (request.step, it)));
         }
         Ok(())
     }

@@ -330,6 +330,11 @@ impl Values<'_> {
         if text.trim_start().starts_with(['{', '[']) {
             return Body::Text(self.json(text));
         }
+        // A packet of Socket.IO.
+        let list = text.trim_start_matches(|it: char| it.is_ascii_digit());
+        if self.exchange.message.is_some() && list.starts_with(['{', '[']) {
+            return Body::Text(Text::from(&text[..text.len() - list.len()]).then(self.json(list)));
+        }
         if !media_type.starts_with(FORM) || text.trim_start().starts_with('<') {
             return Body::Text(self.other(text));
         }

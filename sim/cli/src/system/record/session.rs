@@ -64,7 +64,10 @@ fn request_line(bytes: &[u8]) -> Option<String> {
     let (method, path) = line.split_once(' ')?;
     // An escape has digits, and stands between words.
     let is_a_token = |segment: &str| {
-        segment.split('%').any(|it| it.len() > LONGEST_SEGMENT && it[2..].contains(char::is_numeric))
+        segment.split('%').any(|it| {
+            it.len() > LONGEST_SEGMENT
+                && (it[2..].contains(char::is_numeric) || !it.contains(['-', '_', '.']))
+        })
     };
     let segments =
         path.split('?').next()?.split('/').map(|it| if !it.is_ascii() || is_a_token(it) { "…" } else { it });

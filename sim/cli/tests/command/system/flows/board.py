@@ -74,8 +74,8 @@ class Handler(BaseHTTPRequestHandler):
             return self.answer(PAGE, kind=b"text/html")
         if self.path.startswith("/notes/"):
             return self.answer({}, 200 if sql("SELECT 1 FROM notes WHERE word = ?", self.path[7:]) else 404)
-        if self.path == "/broken":
-            print("the template is missing", flush=True)
+        if self.path.startswith("/broken"):
+            print("the template is missing for", self.headers["authorization"].split()[1], flush=True)
             return self.answer({}, 500)
         if self.path == "/echo":
             return self.answer({"key": self.headers["x-api-key"]})

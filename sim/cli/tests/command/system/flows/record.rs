@@ -122,7 +122,9 @@ fn a_har_file_gets_the_links_that_its_replay_shows() {
         sandbox.write("visit.har", json!({"log": {"entries": entries}}).to_string());
         assert!(sandbox.line("test --dry-run", 0).contains("ok       GET /notes/{ref} ⇒ 200"));
     }
-    assert!(sandbox.line("test --jobs 1 --seeds 2", 0).contains("the one step that writes"));
+    assert!(
+        sandbox.line("test --jobs 1 --seeds 2 --seed-wall-limit 1h", 0).contains("the one step that writes")
+    );
 }
 
 #[test]
@@ -136,7 +138,11 @@ fn a_closed_terminal_keeps_the_visit_and_lets_the_suite_clean_up() {
 
 #[test]
 fn a_server_error_is_shown_with_the_last_lines_of_its_machine() {
-    let screen = board("", "").record("curl -sf $SEEDSTORM_URL/broken", 2);
+    let screen = board("", "").record(
+        "curl -sf $SEEDSTORM_URL/broken?api_key=k3y-of-mine -H 'Authorization: Bearer t0ken-of-mine'",
+        2,
+    );
+    assert!(!screen.contains("-of-mine"), "{screen}");
     assert!(screen.contains("GET /broken ⇒ 500") && screen.contains("the template is missing"), "{screen}");
 }
 
