@@ -329,25 +329,29 @@ impl Visitor {
                 (refusal.failure, format!("{refusal}{wanted}: {quoted}"))
             })
         });
-        reply.failure = found.as_ref().err().cloned();
-        match &mut reply.failure {
-            // A refusal may lack the id of its request.
-            Some((failure @ Failure::Timeout, _)) if call.is_on_a_socket && reply.status.is_some() => {
-                *failure = Failure::Unexpected
-            }
-            Some((Failure::Connect | Failure::Timeout | Failure::Transport, _)) => reply.status = None,
-            // A redirect that cannot be followed is still an answer.
-            Some((Failure::Status(status), _)) if reply.status.is_none() => {
-                (reply.status, reply.location) = (Some(*status), Some(message.path.clone()));
-            }
-            _ => {}
-        }
+        reply.end_with(found.as_ref().err().cloned(), call, &message);
         walk.keep(step, &visit, jar, found.unwrap_or_default());
         Some(reply)
     }
 }
 
 impl Reply {
+    fn end_with(&mut self, failure: Option<(Failure, String)>, call: &Call, message: &Message<'_>) {
+        self.failure = failure;
+        match &mut self.failure {
+            // A refusal may lack the id of its request.
+            Some((failure @ Failure::Timeout, _)) if call.is_on_a_socket && self.status.is_some() => {
+                *failure = Failure::Unexpected
+            }
+            Some((Failure::Connect | Failure::Timeout | Failure::Transport, _)) => self.status = None,
+            // A redirect that cannot be followed is still an answer.
+            Some((Failure::Status(status), _)) if self.status.is_none() => {
+                (self.status, self.location) = (Some(*status), Some(message.path.clone()));
+            }
+            _ => {}
+        }
+    }
+
     fn keep(&mut self, answer: &Answer) {
         (self.status, self.body) = (Some(answer.status), answer.decoded().unwrap_or_default().into_owned());
     }

@@ -161,16 +161,23 @@ pub(super) fn recording(
         }
     }
     settle(&mut recording);
-    recording.left_out.extend(
-        skipped.into_iter().filter(|it| it.1 > 0).map(|(reason, count)| format!("{reason} ({count})")),
-    );
-    if let Some(first) = without_a_reply.first() {
-        recording.left_out.push(format!(
-            "the ids and tokens in replies whose bodies were not recorded ({}), from entry {first} on",
-            without_a_reply.len()
-        ));
-    }
+    recording.left_out.extend(omissions(skipped, &without_a_reply));
     Ok(recording)
+}
+
+/// `skipped` has the count for each reason, and `without_a_reply` the numbers of entries.
+fn omissions(skipped: BTreeMap<&str, usize>, without_a_reply: &[usize]) -> impl Iterator<Item = String> {
+    let unlinked = without_a_reply.first().map(|first| {
+        let count = without_a_reply.len();
+        format!(
+            "the ids and tokens in replies whose bodies were not recorded ({count}), from entry {first} on"
+        )
+    });
+    skipped
+        .into_iter()
+        .filter(|it| it.1 > 0)
+        .map(|(reason, count)| format!("{reason} ({count})"))
+        .chain(unlinked)
 }
 
 /// What only all exchanges together tell. The messages of a socket lie between the requests.

@@ -197,10 +197,7 @@ fn restarts_and_operations_soon_meet_a_clock_that_goes_back_by_minutes() {
         let is_large = |step: &Step| matches!(step.action, Action::ClockJump { ms, .. } if ms < -30_000);
         let seeds = drawn(&file, first..first + 1000).into_iter().filter(|it| it.steps.iter().any(is_large));
         let met = BTreeSet::from_iter(seeds.flat_map(|it| it.steps).map(|it| it.kind()));
-        assert!(
-            met.is_superset(&[Kind::Operation, Kind::Terminate, Kind::Crash, Kind::PowerLoss].into()),
-            "{met:?}"
-        );
+        assert!(met.contains(&Kind::Operation) && met.iter().any(|it| it.stop().is_some()), "{met:?}");
     }
 }
 

@@ -126,9 +126,7 @@ impl Alarm {
             Flaw::Lasting | Flaw::Lost | Flaw::NotOnce(_) if is_promise => {
                 ("lost-write", "makes a promised call too often, or too seldom".to_owned())
             }
-            Flaw::Lasting if scene.is_a_race() => {
-                (checker, "leaves what no serial order does".into())
-            }
+            Flaw::Lasting if scene.is_a_race() => (checker, "leaves what no serial order does".into()),
             Flaw::Lasting if !scene.is_a_power_loss() && scene.retries.is_empty() => {
                 (checker, "is acknowledged, but not done as usual".into())
             }

@@ -23,6 +23,12 @@ const EVIDENCE: [&str; 5] = [
     "later requests build on it",
 ];
 
+/// The usual fixes for a stop, and for a start.
+const OF_A_DEPLOY: [&str; 2] = [
+    "at SIGTERM, finish the open requests and what they have left in memory, and only then close the pools.",
+    "let a start take over only the work and the locks whose lease has ended.",
+];
+
 impl Change {
     /// The machine and the shape of the calls that it counts.
     pub(super) fn call(&self) -> Option<&str> {
@@ -238,12 +244,7 @@ impl Wording<'_> {
             (_, Flaw::Stuck(_)) => {
                 "give each call a timeout, and give back connections and locks on every path."
             }
-            _ if scene.fault == Some(Fault::Stop) => {
-                "at SIGTERM, finish the open requests and what they have left in memory, and only then close the pools."
-            }
-            _ if scene.fault == Some(Fault::Start) => {
-                "let a start take over only the work and the locks whose lease has ended."
-            }
+            (TrialKind::Deploy, _) => OF_A_DEPLOY[usize::from(scene.fault == Some(Fault::Start))],
             (TrialKind::Lag, _) => "read from the primary after a write, or wait until the replica has it.",
             (TrialKind::PowerLoss, _) => "answer only when the write is committed and synced to the disk.",
             (TrialKind::ColdCache, _) => {

@@ -164,6 +164,7 @@ mod tests {
                 idempotency_key: None,
                 error: None,
                 is_lost: false,
+                traffic: Default::default(),
             });
         }
         all

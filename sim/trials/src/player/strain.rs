@@ -29,7 +29,7 @@ pub(crate) const AFTERMATH: Duration = Duration::from_secs(40);
 /// Idle connections and threads mostly end within this time.
 const IDLING: Duration = Duration::from_secs(130);
 /// A request is held for so long after its machine was asked to end, or at most after another has begun to start.
-const STOPPING: Duration = Duration::from_secs(1);
+const STOPPING: Duration = Duration::from_millis(700);
 const STARTING: Duration = Duration::from_secs(8);
 const MOST_BYSTANDERS: usize = 3;
 

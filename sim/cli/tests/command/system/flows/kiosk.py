@@ -62,7 +62,7 @@ class Handler(BaseHTTPRequestHandler):
         if self.path == "/token":
             return int(time.time())
         if self.path.startswith("/price"):
-            return time.time() < int(self.path[7:] or 2**40) + 3000
+            return time.time() < int(self.path[7:] or 2**40) + 20 * 86400
         if self.command == "POST":
             with connection():
                 call("/price")

@@ -51,7 +51,7 @@ fn what_does_not_recover_by_itself_fails_and_its_case_sees_the_fix() {
             "After 2 outages of `partner` during `POST /orders`, `POST /orders` gets 503 until",
         ),
         ("patient", "'lifetimes'", "After `partner` has left 2 calls of `POST /orders` unanswered"),
-        ("stale", "'pools'", "After an hour, `POST /orders` gets 503 until the application is restarted"),
+        ("stale", "'pools'", "After a month, `POST /orders` gets 503 until the application is restarted"),
     ] {
         let sandbox = kiosk(bug, without);
         assert_shows(&sandbox, (TEST, 1), words);
