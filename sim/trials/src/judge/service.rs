@@ -57,8 +57,10 @@ impl<'a> Judge<'a> {
     pub(crate) fn repeatable(&self) -> Asked<Request> {
         let own = self.setting.own();
         let fresh = self.fresh(&own)?.unwrap_or(own.clone());
-        let reloads = !self.rehearsal().forms_of(own.step).is_empty()
-            && !self.reference(&[own, fresh.clone()], self.memory.depth)?.answers[1].is_success;
+        // A repetition may be refused, or get the first answer without any work.
+        let works_again =
+            || Ok(self.places_changed(Some(&own), &fresh)?.is_superset(&self.places_changed(None, &own)?));
+        let reloads = !self.rehearsal().forms_of(own.step).is_empty() && !works_again()?;
         Ok(Request { reloads, ..fresh })
     }
 
@@ -78,6 +80,28 @@ impl<'a> Judge<'a> {
             Aimed { at: rehearsal.name(step).to_owned(), scene, is_likely: is_novel }
         };
         Ok(rehearsal.tried_with(own.step).into_iter().map(aimed).collect())
+    }
+
+    /// The name of the read that fares worst during the fault of a scene and well without it, and how it fares.
+    pub(crate) fn stalled_bystander(&self, scene: &Scene, least_ns: u64) -> Asked<Option<(&'a str, String)>> {
+        let is_stalled = |it: &Answer, least_ns| !it.is_served() || it.took_ns() >= least_ns;
+        let mut all = Vec::from_iter(
+            self.see(scene)?.get().service.bystanders.iter().filter(|it| is_stalled(&it.1, least_ns)),
+        );
+        if !all.is_empty() {
+            let calm = &self.see(&scene.spared())?.get().service.bystanders;
+            all.retain(|(step, own)| {
+                !calm.iter().any(|it| it.0 == *step && is_stalled(&it.1, own.took_ns().max(least_ns) / 2))
+            });
+        }
+        Ok(all.into_iter().max_by_key(|it| it.1.took_ns()).map(|(step, answer)| {
+            let effect = if answer.is_served() {
+                format!("takes {}", seconds(answer.took_ns()))
+            } else {
+                format!("gets {}", answer.gist())
+            };
+            (self.rehearsal().name(*step), effect)
+        }))
     }
 
     /// Requests that are not served after a scene, although they are without its fault or after a restart. What a restart

@@ -1,8 +1,7 @@
 //! A request is held while its machine is stopped in order, or while another instance starts.
 
 use super::{Aimed, Kind, OF_SERVICE, once};
-use crate::judge::{Alarm, Asked, Flaw, Judge, seconds};
-use crate::observation::{Answer, Observation};
+use crate::judge::{Alarm, Asked, Flaw, Judge};
 use crate::scene::{Aim, Depth, Fault, Scene};
 use crate::spec::TrialSpec;
 use seedstorm_protocols::trace::{Act, Event};
@@ -62,11 +61,6 @@ fn after_a_landmark(judge: &Judge<'_>, events: &[Event], place: usize) -> Aim {
     }
 }
 
-fn slowest(seen: &Observation) -> Option<&(usize, Answer)> {
-    let blocked = seen.service.bystanders.iter().filter(|it| !it.1.is_served() || it.1.took_ns() >= BLOCKED_NS);
-    blocked.max_by_key(|it| it.1.took_ns())
-}
-
 fn judge(judge: &mut Judge<'_>, scene: &Scene) -> Asked<Vec<Alarm>> {
     let (scene, name, mut alarms) = (scene.at(judge.memory.depth), judge.name_of(scene), Vec::new());
     let seen = judge.see(&scene)?;
@@ -77,16 +71,12 @@ fn judge(judge: &mut Judge<'_>, scene: &Scene) -> Asked<Vec<Alarm>> {
         let sentence = format!("if `{machine}` is asked to end during `{name}`, that request gets {}", answer.gist());
         alarms.push(Alarm::degraded(&scene, "dropped-request", machine, sentence));
     }
-    if let Some((read, answer)) = slowest(&seen)
-        && slowest(&*judge.see(&scene.spared())?).is_none()
-    {
-        let effect = if answer.is_served() { format!("takes {}", seconds(answer.took_ns())) } else { format!("gets {}", answer.gist()) };
-        let read = judge.rehearsal().name(*read);
+    if let Some((read, effect)) = judge.stalled_bystander(&scene, BLOCKED_NS)? {
         let sentence = format!("if an instance starts while `{name}` is in a transaction, `{read}` on another {effect}");
         alarms.push(Alarm::degraded(&scene, "blocked-by-start", "", sentence));
     }
-    // A stop and a start write rows of their own, but a refusal has to be without effect.
-    let counts = |it: &Alarm| it.flaw.fails() || it.flaw == Flaw::RepairedByRetry || it.flaw == Flaw::OnlyStored && !answer.is_success;
+    // A stop and a start write rows of their own, so only what the reads show counts.
+    let counts = |it: &Alarm| it.flaw.fails() || it.flaw == Flaw::RepairedByRetry;
     // A request that is cut off leaves what a kill does, and that has its own trial.
     let damage = if answer.status.is_some() { judge.judge(&scene)?.filter(counts) } else { None };
     if damage.is_some() && judge.has_the_usual_state(&scene.spared())? {

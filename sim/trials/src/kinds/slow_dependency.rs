@@ -86,13 +86,9 @@ fn stall(judge: &Judge<'_>, (scene, seen): (&Scene, &Observation), server: &str)
     let least_ns = STALL_NS[usize::from(holds || hits == 1)];
     // Whoever never gives up has a warning for that.
     let gives_up = seen.service.copies.first().is_some_and(|it| !it.has_timed_out);
-    let worst = seen.service.bystanders.iter().filter(|it| gives_up && (!it.1.is_served() || it.1.took_ns() >= least_ns));
-    let Some((read, answer)) = worst.max_by_key(|it| it.1.took_ns()) else { return Ok(None) };
-    if judge.see(&scene.spared())?.service.bystanders.iter().any(|it| !it.1.is_served() || 2 * it.1.took_ns() >= answer.took_ns().max(least_ns)) {
-        return Ok(None);
-    }
-    let effect = if answer.is_served() { format!("takes {}", seconds(answer.took_ns())) } else { format!("gets {}", answer.gist()) };
-    let (name, read, how) = (judge.name_of(scene), rehearsal.name(*read), if holds { " inside a transaction" } else { "" });
+    let stalled = if gives_up { judge.stalled_bystander(scene, least_ns)? } else { None };
+    let Some((read, effect)) = stalled else { return Ok(None) };
+    let (name, how) = (judge.name_of(scene), if holds { " inside a transaction" } else { "" });
     let waiting = if hits == 1 && !holds { format!("one `{name}` waits") } else { format!("{} `{name}` wait", seen.service.copies.len()) };
     let sentence = format!("while {waiting} for `{server}`{how}, `{read}` {effect}, although it does not need that");
     Ok(Some(Alarm::degraded(scene, "stalled-bystander", server, sentence)))

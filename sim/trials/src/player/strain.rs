@@ -1,6 +1,6 @@
 //! Scenes that ask whether the application keeps serving. They look at answers and their times, and at no state.
 
-use super::user::{ask, insist, until};
+use super::user::{ask, pause_before, until};
 use super::{AN_HOUR, Player, QUIET, Sent};
 use crate::lab::Lab;
 use crate::observation::{Answer, Observation, Service};
@@ -231,13 +231,18 @@ impl<L: Lab> Player<'_, L> {
         let deadline = Instant::now() + RECOVERY.max(lab.recovery());
         let reads = scene.bystanders.iter().filter(|it| walk.values_for(&lab.steps()[**it]).is_some());
         let reads = reads.take(1).map(|it| Request { is_unhurried: true, ..(*it).into() });
-        for request in [scene.requests[0].copy(scene.copies)].into_iter().chain(reads) {
-            // A key that a form has given may keep its first answer.
-            let mut walk = self.with_its_form(&Request { reloads: true, ..request.clone() }, &walk).await;
-            let reply = insist(lab, &request, &mut walk, deadline).await;
-            let answer = reply
-                .map(|it| Answer { cells: Default::default(), ..Answer::of(Some(it), [lab.now_ns(); 2]) });
-            service.afterwards.extend(answer.map(|it| (request.step, it)));
+        let own = Some(scene.requests[0].copy(scene.copies))
+            .filter(|it| walk.values_for(&lab.steps()[it.step]).is_some());
+        for request in own.into_iter().chain(reads) {
+            // A token of a form may work only once, and a key may keep its first answer.
+            let (request, began) = (Request { reloads: true, ..request }, Instant::now());
+            let answer = loop {
+                let answer = ask(lab, &request, &mut self.with_its_form(&request, &walk).await).await;
+                if answer.is_served() || !pause_before(deadline, began).await {
+                    break answer;
+                }
+            };
+            service.afterwards.push((request.step, Answer { cells: Default::default(), ..answer }));
         }
         Ok(())
     }

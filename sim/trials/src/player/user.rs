@@ -23,7 +23,7 @@ pub(crate) async fn until(holds: impl Fn() -> bool) {
 }
 
 /// Waits for another try, longer the more time has gone by. False if the time is up.
-async fn pause_before(deadline: Instant, began: Instant) -> bool {
+pub(super) async fn pause_before(deadline: Instant, began: Instant) -> bool {
     let left = deadline.saturating_duration_since(Instant::now());
     sleep((began.elapsed() / 3).max(GLANCE).min(left)).await;
     !left.is_zero()

@@ -12,7 +12,7 @@ import time
 from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
 
 BUG = os.environ.get("BUG")
-pool, busy, tokens = threading.Semaphore(2), set(), []
+pool, busy, tokens, forms = threading.Semaphore(2), set(), [], {}
 
 
 @contextlib.contextmanager
@@ -63,6 +63,9 @@ class Handler(BaseHTTPRequestHandler):
             return int(time.time())
         if self.path.startswith("/price"):
             return time.time() < int(self.path[7:] or 2**40) + 20 * 86400
+        if self.path == "/form":
+            forms[key := os.urandom(12).hex()] = None
+            return {"key": key}
         if self.command == "POST":
             with connection():
                 call("/price")
@@ -75,10 +78,13 @@ class Handler(BaseHTTPRequestHandler):
 
     def do_GET(self):
         busy.add(self)
+        key = self.headers["key"]
         try:
-            status, body = 200, json.dumps(self.serve()).encode()
+            status, body = (forms[key], b"0") if forms.get(key) else (200, json.dumps(self.serve()).encode())
         except OSError:
             status, body = 503, b""
+        if key in forms:
+            forms[key] = status
         self.wfile.write(b"HTTP/1.1 %d X\r\ncontent-length: %d\r\n\r\n%s" % (status, len(body), body))
         busy.discard(self)
 

@@ -62,6 +62,19 @@ fn what_does_not_recover_by_itself_fails_and_its_case_sees_the_fix() {
 }
 
 #[test]
+fn an_answer_that_is_kept_for_the_key_of_a_form_neither_fails_nor_hides_a_leak() {
+    let form = "[[flow]]\n[[flow.step]]\npath = '/form'\nextract.key = '/key'";
+    for (bug, code, words) in [("none", 0, "nothing failed."), ("leak", 1, "After 2 outages of `partner`")] {
+        let sandbox = kiosk(bug, "'lifetimes', 'more_data'");
+        sandbox.write(
+            "visit.toml",
+            VISIT.replace("[[flow]]", form).replace("'POST'", "'POST'\nheaders.key = '${key}'"),
+        );
+        assert_shows(&sandbox, (TEST, code), words);
+    }
+}
+
+#[test]
 fn what_only_degrades_is_a_warning_with_its_figures() {
     for (bug, without, words) in [
         ("retries", "'lifetimes'", "`POST /orders` calls it 20 times for one request"),
