@@ -16,10 +16,10 @@ const OF_THE_SERVER: [u16; 4] = [408, 421, 429, 499];
 /// `UNAUTHENTICATED`.
 const OF_THE_CALL: [u8; 4] = [3, 7, 12, 16];
 
-/// What has become of one request.
 /// What the requests begin with that may wait for news: a GET, and the blocking commands of Redis.
 const WAITING: [&str; 5] = ["GET /", "BL", "BRPOP", "BZ", "XREAD"];
 
+/// What has become of one request.
 #[derive(Clone, Default)]
 pub(super) struct Record {
     has_succeeded: bool,
@@ -70,18 +70,21 @@ impl Run {
 
     /// From now on, those of the workload's `requests` that have worked so far are expected to.
     pub fn expect_what_works(&self) {
-        let shared = &mut *self.shared.lock();
-        for (request, it) in self.workload.listed.iter().zip(&mut shared.listed) {
+        let (shared, listed) = (&mut *self.shared.lock(), &self.workload.listed);
+        let is_safe =
+            |it: &Listed| it.part.and_then(|part| self.workload.flow.get(part)).map(|it| it.is_safe());
+        let can_read = listed
+            .iter()
+            .zip(&shared.listed)
+            .any(|(request, it)| is_safe(request) == Some(true) && it.works());
+        for (request, it) in listed.iter().zip(&mut shared.listed) {
             // One that has worked only once or twice may be a long poll.
             let may_wait = WAITING.iter().any(|it| request.title.starts_with(it));
             let hangs = shared.health.get(&request.title).is_some_and(Health::hangs);
             it.is_expected = it.works() || hangs && !may_wait;
-            // A step that writes may meet what a broken lap of its flow has left behind.
-            let flow = &self.workload.flow;
-            it.is_expected &= request
-                .part
-                .and_then(|part| flow.get(part))
-                .is_none_or(|step| step.is_safe() || hangs || !flow.iter().any(|it| it.is_safe()));
+            // A step that writes may meet what a broken lap of its flow has left behind, so it shows the service only
+            // if no step that reads can.
+            it.is_expected &= is_safe(request) != Some(false) || hangs || !can_read;
         }
     }
 
