@@ -14,7 +14,8 @@ pub(super) fn draw(draw: &mut Draw<'_>) -> Option<Draft> {
     let moves = dependencies.iter().filter(may_move).map(|node| Action::NewAddress { node: node.clone() });
     let servers = target.own.iter().filter(|name| !dependencies.contains(name));
     // The steps of a flow have a trial for that.
-    let servers = servers.filter(|_| !system.faults.has_trials() || system.checks_more_than_flows());
+    let has_a_trial = system.faults.has_trials() && !draw.survey.subjects.is_empty();
+    let servers = servers.filter(|_| !has_a_trial || system.checks_more_than_flows());
     let stops = servers.map(|node| Action::Terminate { nodes: vec![node.clone()] }).take(1);
     let mut all = Vec::from_iter(moves.chain(stops).filter(|it| draw.allows(it.kind())));
     draw.breadth = all.len() as u64;

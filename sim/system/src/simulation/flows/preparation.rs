@@ -96,8 +96,8 @@ impl Context {
             (is_searched && self.system.faults.has_trials())
                 .then(|| tally.left_out.get_or_insert_default().extend(named))
         };
+        // Without a flow there is no grid, and the verdict is about service alone.
         if lab.steps().is_empty() {
-            (!self.system.checks_more_than_flows()).then(|| leave_out(Vec::new()));
             return Ok((lab, Rehearsal::default()));
         }
         if let Some(name) =

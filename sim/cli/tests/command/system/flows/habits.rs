@@ -93,6 +93,13 @@ fn a_page_that_only_sounds_like_a_command_still_shows_damage() {
 }
 
 #[test]
+fn a_file_without_a_recording_passes_on_its_service_and_has_random_deploys() {
+    let (sandbox, file) = (visit(&[]), file("deploys", "").replace("scenario = 'happy.har'\n", ""));
+    sandbox.assert_says(&file, 2, 0, &["no-flow", "only service is checked"]);
+    sandbox.plan_of("deploys", &["terminate"]);
+}
+
+#[test]
 fn such_a_link_alone_is_no_flow() {
     let words = ["no-flow", "the only step that reads also writes"];
     visit(&[("GET", "/take", 302)]).assert_says(&file("races", ""), 2, 0, &words);
