@@ -70,9 +70,10 @@ fn judge(judge: &mut Judge<'_>, scene: &Scene) -> Asked<Vec<Alarm>> {
         () => return Ok(Vec::new()),
     };
     let calm = judge.see(&scene.spared())?;
-    // A health check or a poller calls it too, and may be all that was counted.
+    // A health check or a poller calls it too, and may be all that was counted. One that calls it once, to deliver
+    // something, calls again and again while it is away.
     let (first, later) = calm.events.iter().filter(|it| it.peer == *peer).partition::<Vec<_>, _>(|it| it.at_ns <= calm.answers[0].at_ns);
-    let are_its_own = later.len() < 2 && attempts.len() >= 2 * first.len();
+    let are_its_own = later.is_empty() && attempts.len() >= 2 * first.len();
     let checker = Some(checker).filter(|it| (*it == "no-timeout" || are_its_own) && calm.answers[0].is_served());
     let sentence = format!("while `{server}` {state}, `{name}` {words}");
     Ok(Vec::from_iter(checker.map(|checker| Alarm::degraded(scene, checker, server, sentence))))

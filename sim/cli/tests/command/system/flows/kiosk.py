@@ -12,7 +12,7 @@ import time
 from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
 
 BUG = os.environ.get("BUG")
-pool, busy, tokens, forms = threading.Semaphore(2), set(), [], {}
+pool, busy, tokens, forms, log = threading.Semaphore(2), set(), [], {}, []
 
 
 @contextlib.contextmanager
@@ -49,6 +49,16 @@ def price():
             raise ConnectionError
 
 
+def ship():
+    """No defect: a log is delivered behind the requests, once a second until that works."""
+    while True:
+        time.sleep(1)
+        with contextlib.suppress(OSError):
+            if log:
+                call("/token")
+                log.clear()
+
+
 def sql(text):
     with contextlib.closing(sqlite3.connect("/data/kiosk.db", isolation_level=None, timeout=20)) as db:
         return db.execute(text).fetchall()
@@ -78,6 +88,7 @@ class Handler(BaseHTTPRequestHandler):
 
     def do_GET(self):
         busy.add(self)
+        log.append(self.path)
         key = self.headers["key"]
         try:
             status, body = (forms[key], b"0") if forms.get(key) else (200, json.dumps(self.serve()).encode())
@@ -100,5 +111,7 @@ def stop(*_):
 signal.signal(signal.SIGTERM, stop)
 if len(sys.argv) == 1:
     sql("CREATE TABLE IF NOT EXISTS orders (amount)")
+if BUG == "ships":
+    threading.Thread(target=ship, daemon=True).start()
 ThreadingHTTPServer.request_queue_size = 128
 ThreadingHTTPServer(("", 8080), Handler).serve_forever()

@@ -42,6 +42,12 @@ fn a_correct_service_passes_without_a_warning() {
 }
 
 #[test]
+fn a_thread_that_delivers_a_log_makes_no_retries_of_a_request() {
+    let screen = kiosk("ships", "'lifetimes', 'more_data'").line(TEST, 0);
+    assert!(screen.contains("nothing failed") && !screen.contains("too-many-retries"), "{screen}");
+}
+
+#[test]
 fn what_does_not_recover_by_itself_fails_and_its_case_sees_the_fix() {
     for (bug, without, words) in [
         ("nested", "'lifetimes'", "After 24 `POST /orders` at once, `POST /orders` gets no answer until"),
