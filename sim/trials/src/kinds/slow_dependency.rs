@@ -73,7 +73,9 @@ fn judge(judge: &mut Judge<'_>, scene: &Scene) -> Asked<Vec<Alarm>> {
     // A health check or a poller calls it too, and may be all that was counted. One that calls it once, to deliver
     // something, calls again and again while it is away.
     let (first, later) = calm.events.iter().filter(|it| it.peer == *peer).partition::<Vec<_>, _>(|it| it.at_ns <= calm.answers[0].at_ns);
-    let are_its_own = later.is_empty() && attempts.len() >= 2 * first.len();
+    let own = &judge.rehearsal().parts[scene.requests[0].step].own;
+    let are_known = first.iter().all(|call| own.iter().any(|it| it.shape() == call.shape()));
+    let are_its_own = later.is_empty() && are_known && attempts.len() >= 2 * first.len();
     let checker = Some(checker).filter(|it| (*it == "no-timeout" || are_its_own) && calm.answers[0].is_served());
     let sentence = format!("while `{server}` {state}, `{name}` {words}");
     Ok(Vec::from_iter(checker.map(|checker| Alarm::degraded(scene, checker, server, sentence))))
