@@ -90,8 +90,7 @@ impl<H: Host> Clients<'_, H> {
         let reader = run.clone();
         let answers = self.driver.host.observe(async move { reader.read_each_machine().await }).await;
         let shortfall = self.shortfall(&answers.unwrap_or_default(), serving);
-        // A flow has one client, who moves on only after a failure. Its trials ask the other machines.
-        if shortfall.is_none() && self.load.workload.flow().is_empty() {
+        if shortfall.is_none() {
             self.require_an_answer_of_each(run);
         }
         shortfall.map(|shortfall| format!("the final reads failed: {shortfall}"))

@@ -69,6 +69,8 @@ class Handler(BaseHTTPRequestHandler):
         pass
 
     def serve(self):
+        if BUG == "second" and os.uname().nodename.endswith("2"):
+            raise ConnectionError
         if self.path == "/token":
             return int(time.time())
         if self.path.startswith("/price"):

@@ -48,6 +48,15 @@ fn a_thread_that_delivers_a_log_makes_no_retries_of_a_request() {
 }
 
 #[test]
+fn an_instance_that_answers_nothing_leaves_no_pass() {
+    let without = "'pools', 'lifetimes'";
+    let sandbox = kiosk("second", without);
+    let file = file("second", without).replace("'durability', ", "");
+    sandbox.write("seedstorm.toml", file.replace("env.BUG", "count = 2\nenv.BUG"));
+    assert_shows(&sandbox, (TEST, 2), "api-2 answered no request");
+}
+
+#[test]
 fn what_does_not_recover_by_itself_fails_and_its_case_sees_the_fix() {
     for (bug, without, words) in [
         ("nested", "'lifetimes'", "After 24 `POST /orders` at once, `POST /orders` gets no answer until"),
