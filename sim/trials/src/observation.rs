@@ -166,6 +166,9 @@ pub(crate) struct Observation {
     /// For each leap of the clocks, how many events came before it.
     #[serde(default)]
     pub(crate) leaps: Vec<usize>,
+    /// By how much the clocks have leapt while the aim was held.
+    #[serde(default)]
+    pub(crate) held_s: u64,
     /// The shapes of all statements after the last reply, to the very end.
     pub(crate) later_shapes: BTreeSet<String>,
     /// The databases of SQLite whose journals are there after a power loss.

@@ -118,7 +118,7 @@ pub enum Fault {
     PowerLoss(u64),
     /// Replicas lag while it and the further requests follow each other at their user's pace.
     Lag,
-    /// Its aim is held for some seconds.
+    /// Its aim is held for some seconds. In a scene of service, it is held until the request has been answered.
     Delay,
     /// Its aim is held while the second request runs, or else for about an hour. Without an aim nothing is held, and the
     /// replicas of a worker do not take turns.

@@ -63,10 +63,14 @@ impl Rehearsal {
 
     /// Its calls to servers that are known to be no databases.
     pub(crate) fn dependencies(&self, step: usize) -> impl Iterator<Item = (usize, &Event)> {
-        self.calls(step).filter(|(_, it)| match self.protocol_of(&it.peer) {
+        self.calls(step).filter(|it| self.is_to_a_dependency(it.1))
+    }
+
+    pub(crate) fn is_to_a_dependency(&self, call: &Event) -> bool {
+        match self.protocol_of(&call.peer) {
             Some(protocol) => protocol == Protocol::Resp,
-            None => it.is_external || !it.statement.is_opaque,
-        })
+            None => call.is_external || !call.statement.is_opaque,
+        }
     }
 
     /// The method and the path without its ids. Where one path serves many operations, a name tells them apart.

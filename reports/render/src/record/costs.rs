@@ -8,6 +8,7 @@ use serde::{Deserialize, Serialize};
 const COSTLIER: &str = "costlier-step";
 /// The checker of a warning that fails its campaign.
 const OVER_THE_LIMIT: &str = "cost-limit";
+const UNCHECKED: &str = "unchecked-cost";
 
 /// What the application has of its servers and disks for one request.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
@@ -76,6 +77,23 @@ impl StepCost {
     }
 }
 
+/// The steps for which a limit has nothing to compare with.
+fn unchecked(now: &[StepCost], before: &[StepCost]) -> Option<Warning> {
+    let new = Vec::from_iter(now.iter().filter(|it| before.iter().all(|old| old.step != it.step)));
+    let why = match &new[..] {
+        [] => return None,
+        _ if before.is_empty() => "nothing: give `--baseline` the report of an earlier campaign".to_owned(),
+        [only] => format!("nothing of `{}`, which the baseline lacks", only.step),
+        [first, ..] => {
+            format!("nothing of {} steps that the baseline lacks, such as `{}`", new.len(), first.step)
+        }
+    };
+    Some(Warning {
+        signature: Signature::of(UNCHECKED),
+        text: format!("`max_statement_growth` has checked {why}"),
+    })
+}
+
 impl CampaignRecord {
     /// Whether a warning fails the campaign.
     pub(crate) fn denies(&self, warning: &Warning) -> bool {
@@ -87,18 +105,22 @@ impl Report {
     /// Warns of each step that costs clearly more than it does in the `baseline`.
     #[doc(hidden)]
     pub fn compare_costs(&mut self, baseline: Option<&Report>) {
-        let Some((simulation, before)) =
-            self.simulation.as_mut().zip(baseline.and_then(|it| it.simulation.as_ref()))
-        else {
+        let Some(simulation) = &mut self.simulation else { return };
+        let (grid, before) = (simulation.record().grid, baseline.and_then(|it| it.simulation.as_ref()));
+        let before = before.map(|it| it.record().grid.costs);
+        if before.is_none() && grid.max_statement_growth.is_none() {
             return;
-        };
-        let (grid, before) = (simulation.record().grid, before.record().grid.costs);
+        }
+        let before = before.unwrap_or_default();
         let compare = |now: &StepCost| {
             now.against(before.iter().find(|it| it.step == now.step)?.cost, grid.max_statement_growth)
         };
-        let warnings = Vec::from_iter(grid.costs.iter().filter_map(compare));
+        let mut warnings = Vec::from_iter(grid.costs.iter().filter_map(compare));
+        warnings.extend(grid.max_statement_growth.and_then(|_| unchecked(&grid.costs, &before)));
         simulation.amend(|record| {
-            record.warnings.retain(|it| ![COSTLIER, OVER_THE_LIMIT].contains(&&*it.signature.checker));
+            record
+                .warnings
+                .retain(|it| ![COSTLIER, OVER_THE_LIMIT, UNCHECKED].contains(&&*it.signature.checker));
             record.warnings.extend(warnings);
         });
     }

@@ -49,6 +49,8 @@ pub(super) struct Draw<'a> {
     pub(super) rng: Rng,
     pub(super) length: Length,
     pub(super) is_companion: bool,
+    /// Its last fault may last for minutes.
+    pub(super) may_lull: bool,
     /// The machine that a companion is to hit too.
     pub(super) place: Option<String>,
     /// What a technique of call sites leaves here: how many seeds its first pass takes.
@@ -127,7 +129,7 @@ impl Draw<'_> {
     pub(super) fn length_ms(&mut self, kind: Kind) -> u64 {
         let (faults, lull_ms) = (&self.target.system.faults, self.target.lull_ms());
         // A test command that does not end in its time is a finding.
-        let may_lull = !self.is_companion && !faults.at_start && self.target.system.tests.is_none();
+        let may_lull = self.may_lull && !faults.at_start && self.target.system.tests.is_none();
         let most_ms = longest_ms(kind).filter(|ms| may_lull && *ms > lull_ms).unwrap_or(FULL_LOAD_MS);
         let most_ms = most_ms.min(faults.longest.as_millis() as u64);
         // The long ones are dear, and often only the naps of a runtime.

@@ -36,9 +36,9 @@ pub(crate) use pasts::LULL_CALLS;
 use reports::record::Origin;
 use rt::sim::rng::{Purpose, Rng};
 use seedstorm::draw::{DrawInput, draw_together};
-use seedstorm::plan::Group;
 use seedstorm::plan::model::{Property, Step};
 use seedstorm::plan::shortcuts::NEW_RANDOMNESS;
+use seedstorm::plan::{Group, Kind};
 use seedstorm::scenario::Choice;
 use seedstorm::{Plan, Strategy};
 pub(crate) use survey::{Site, Survey};
@@ -165,6 +165,10 @@ impl Search {
                 rng,
                 length,
                 is_companion,
+                // Any other fault meets a long one as the companion of that. Operators are nobody's companions.
+                may_lull: near.is_none_or(|it| {
+                    matches!(it.kind(), Kind::Operation | Kind::Upgrade | Kind::FullUpgrade)
+                }),
                 place,
                 breadth: 0,
             };
@@ -195,7 +199,12 @@ impl Search {
                 // Some things take milliseconds, and some take seconds.
                 let ms = magnitude(rng, 1, 2000);
                 let at_ms = if rng.chance(0.3) { near.at_ms.saturating_sub(ms) } else { near.at_ms + ms };
-                Some(draft.clone().beside(at_ms.min(target.limit_ms().saturating_sub(other.span_ms)), other))
+                let at_ms = at_ms.min(target.limit_ms().saturating_sub(other.span_ms));
+                // Nothing can be planned for the time after a lull has begun.
+                if draft.end_ms() > at_ms + target.lull_ms() {
+                    other.steps.iter_mut().for_each(|it| it.for_ms = it.for_ms.min(target.lull_ms()));
+                }
+                Some(draft.clone().beside(at_ms, other))
             }
         }
     }

@@ -8,8 +8,8 @@ use proptest::prelude::*;
 use reports::marks::Age;
 use reports::record::Origin;
 use rt::sim::rng::{Purpose, Rng};
-use seedstorm::plan::Kind;
 use seedstorm::plan::model::{Action, CallSite, Step};
+use seedstorm::plan::{Family, Kind};
 use seedstorm::scenario::Choice;
 use seedstorm::scenario::results::age_of;
 use seedstorm::{Plan, Scenario, Strategy};
@@ -198,6 +198,33 @@ fn restarts_and_operations_soon_meet_a_clock_that_goes_back_by_minutes() {
         let seeds = drawn(&file, first..first + 1000).into_iter().filter(|it| it.steps.iter().any(is_large));
         let met = BTreeSet::from_iter(seeds.flat_map(|it| it.steps).map(|it| it.kind()));
         assert!(met.contains(&Kind::Operation) && met.iter().any(|it| it.stop().is_some()), "{met:?}");
+    }
+}
+
+#[test]
+fn restarts_upgrades_and_operations_meet_cuts_pauses_and_full_disks_at_their_longest() {
+    let file = with("") + &MAINTENANCE.replace("external = true", "");
+    let deed = |step: &Step| match step.kind() {
+        Kind::Operation => Some("operation"),
+        Kind::Upgrade | Kind::FullUpgrade => Some("upgrade"),
+        kind => kind.stop().filter(|_| step.for_ms < 12_000).map(|_| "restart"),
+    };
+    let trouble = |step: &Step| match step.kind().family() {
+        Family::Network => (step.for_ms > 30_000).then_some("cut"),
+        Family::Disk => (step.for_ms > 30_000).then_some("disk"),
+        _ => (step.kind() == Kind::Pause && step.for_ms > 5000).then_some("pause"),
+    };
+    for first in FIRST_SEEDS {
+        let mut pairs = Vec::new();
+        for Seed { steps, .. } in drawn(&file, first..first + 4000) {
+            for long in &steps {
+                let is_near = |it: &&Step| {
+                    (long.at_ms.saturating_sub(2000)..long.at_ms + long.for_ms).contains(&it.at_ms)
+                };
+                pairs.extend(steps.iter().filter(is_near).filter_map(|it| deed(it).zip(trouble(long))));
+            }
+        }
+        assert_all_pairs(pairs.into_iter(), [3, 3]);
     }
 }
 

@@ -3,6 +3,7 @@
 use crate::judge::{Judge, Memory, Observations};
 use crate::lab::{Asset, Lab};
 use crate::player::Player;
+use crate::player::user::ask;
 use crate::rehearsal::{Effect, Part, Rehearsal};
 use crate::setting::Setting;
 use crate::trial::answer;
@@ -22,6 +23,20 @@ fn may_fill_a_cache(all: &Rehearsal, part: &Part) -> bool {
         && changed.iter().all(|it| matches!(it, Asset::Keys(..)) && read.contains(it.name()))
 }
 
+/// A read is not. So such a step has checked its keys and changed them, even if no read shows that. What it is about may
+/// be gone by the end of the visit.
+async fn is_refused_if_repeated(lab: &impl Lab, step: usize, walk: &Walk) -> bool {
+    let twice = async {
+        ask(lab, &step.into(), &mut walk.clone()).await;
+        let second = ask(lab, &step.into(), &mut walk.clone()).await;
+        !second.is_success
+            && second
+                .status
+                .is_some_and(|it| (400..500).contains(&it) && ![401, 403, 404, 410, 429].contains(&it))
+    };
+    lab.fork(Box::pin(twice)).await.ok().flatten().unwrap_or(false)
+}
+
 /// Whether the experiment may delete a file, after which the application is restarted.
 pub(super) fn may_restart(all: &Rehearsal) -> bool {
     let reads = all.parts.iter().filter(|it| it.is_safe);
@@ -32,7 +47,8 @@ pub(super) fn may_restart(all: &Rehearsal) -> bool {
 pub(super) async fn find(lab: &impl Lab, all: &Rehearsal, walk: Walk) -> BTreeSet<Asset> {
     let (mut all, mut of_reads) = (all.clone(), Vec::new());
     for number in 0..all.parts.len() {
-        if all.parts[number].is_safe || may_fill_a_cache(&all, &all.parts[number]) {
+        let part = &all.parts[number];
+        if part.is_safe || may_fill_a_cache(&all, part) && !is_refused_if_repeated(lab, number, &walk).await {
             of_reads.extend(all.footprint(&all.parts[number]).map(|(asset, _)| asset.clone()));
             all.parts[number].shows |= !all.parts[number].is_safe;
         }

@@ -26,7 +26,8 @@ pub(super) const KIND: Kind = Kind {
 };
 
 /// The last statement of each transaction, first those at which a request holds most. Each server has one before any has two.
-fn aims(rehearsal: &Rehearsal, step: usize) -> Vec<(usize, Fault)> {
+/// True if some are left out.
+fn aims(rehearsal: &Rehearsal, step: usize) -> (Vec<(usize, Fault)>, bool) {
     let (events, mut transactions, mut shapes) = (&rehearsal.parts[step].own, BTreeSet::new(), BTreeSet::new());
     let key = |it: &Event| (it.connection, it.statement.transaction);
     let mut all = Vec::from_iter(rehearsal.calls(step).rev().filter(|it| transactions.insert(key(it.1)) && shapes.insert(it.1.shape())));
@@ -36,14 +37,20 @@ fn aims(rehearsal: &Rehearsal, step: usize) -> Vec<(usize, Fault)> {
     let (first, later): (Vec<_>, Vec<_>) = all.into_iter().partition(|it| servers.insert(&it.1.peer));
     let commit = events.iter().rposition(|it| it.statement.commits && !is_alone(it) && !it.is_external);
     let outages = first.into_iter().chain(later).map(|it| (it.0, Fault::Outage));
-    outages.take(MOST_AIMS).chain(commit.map(|it| (it, Fault::LostReply))).collect()
+    let mut all = Vec::from_iter(outages);
+    let count = all.len();
+    all.truncate(MOST_AIMS);
+    all.extend(commit.map(|it| (it, Fault::LostReply)));
+    (all, count > MOST_AIMS)
 }
 
 fn scenes(judge: &mut Judge<'_>, spec: &TrialSpec) -> Asked<Vec<Aimed>> {
     let (rehearsal, mut all) = (judge.rehearsal(), Vec::new());
     for Aimed { at, scene, is_likely } in judge.strains(spec, Fault::Outage)? {
         let step = scene.requests[0].step;
-        for (rank, (place, fault)) in aims(rehearsal, step).into_iter().enumerate() {
+        let (aims, has_more) = aims(rehearsal, step);
+        judge.memory.omissions.extend(has_more.then(|| format!("outages were repeated at only {MOST_AIMS} of the calls of a request")));
+        for (rank, (place, fault)) in aims.into_iter().enumerate() {
             let aim = Aim::at(&rehearsal.parts[step].own, place);
             let at = format!("{at}: {}{}", if fault == Fault::LostReply { "no reply to " } else { "" }, aim.words());
             let scene = Scene { aim: Some(aim), fault: Some(fault), ..scene.clone() };
@@ -53,13 +60,15 @@ fn scenes(judge: &mut Judge<'_>, spec: &TrialSpec) -> Asked<Vec<Aimed>> {
     Ok(all)
 }
 
-fn judge(judge: &mut Judge<'_>, scene: &Scene) -> Asked<Vec<Alarm>> {
+pub(super) fn judge(judge: &mut Judge<'_>, scene: &Scene) -> Asked<Vec<Alarm>> {
     let (seen, name, machines) = (judge.see(scene)?, judge.name_of(scene), &judge.setting.machines);
     let Some(Peer::Server(server, _)) = seen.caught.map(|it| &seen.events[it].peer) else { return Ok(Vec::new()) };
     let hits = seen.service.hits;
     let faults = match (scene.fault, hits) {
         (Some(Fault::LostReply), 1) => "a lost reply from".to_owned(),
         (Some(Fault::LostReply), _) => format!("{hits} lost replies from"),
+        (Some(Fault::Delay), 1) => "a late answer from".to_owned(),
+        (Some(Fault::Delay), _) => format!("{hits} late answers from"),
         (_, 1) => "an outage of".to_owned(),
         _ => format!("{hits} outages of"),
     };

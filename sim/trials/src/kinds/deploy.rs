@@ -42,6 +42,9 @@ fn scenes(judge: &mut Judge<'_>, _: &TrialSpec) -> Asked<Vec<Aimed>> {
             || commit.statement.ends_its_transaction && events[..*place].iter().any(|it| is_with_it(it) && is_work(it))
     };
     let commits = events.iter().enumerate().filter(holds_a_lock).filter(|_| rehearsal.newcomer().is_some());
+    if commits.clone().count() > MOST_COMMITS {
+        judge.memory.omissions.insert(format!("an instance started in only {MOST_COMMITS} of the transactions of a step"));
+    }
     let aimed = |(place, fault): (usize, Fault)| {
         let (aim, words) = (after_a_landmark(judge, events, place), if fault == Fault::Stop { "a stop" } else { "a start" });
         let (at, bystanders) = (format!("{words} before {}", aim.words()), rehearsal.bystanders(own.step, |_| true));

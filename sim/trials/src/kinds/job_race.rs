@@ -1,7 +1,7 @@
 //! A job is held while a later step runs, or while its lease ends and other workers and ticks have their turn. Or the
 //! request is held, and its job overtakes it.
 
-use super::{Aimed, Kind, OF_JOBS, Turn};
+use super::{Aimed, Kind, OF_JOBS, Turn, callback, slow_dependency};
 use crate::jobs::Jobs;
 use crate::judge::{Asked, Judge};
 use crate::scene::{Depth, Fault, Request, Scene};
@@ -16,6 +16,10 @@ pub(super) const KIND: Kind = Kind {
     lack: "no job follows the step",
     turns,
     scenes,
+    judge: |judge, scene| {
+        let patient = slow_dependency::job_without_a_timeout(judge, scene)?;
+        Ok(patient.into_iter().chain(callback::judge(judge, scene)?).collect())
+    },
     ..OF_JOBS
 };
 

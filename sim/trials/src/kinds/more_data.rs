@@ -24,9 +24,12 @@ pub(super) const KIND: Kind = Kind {
 
 fn scenes(judge: &mut Judge<'_>, _: &TrialSpec) -> Asked<Vec<Aimed>> {
     let fresh = judge.repeatable()?;
-    let reads = judge.rehearsal().lists_of(fresh.step).into_iter().take(MOST_READS);
+    let reads = judge.rehearsal().lists_of(fresh.step);
+    if reads.len() > MOST_READS {
+        judge.memory.omissions.insert(format!("only {MOST_READS} reads of a step were counted with ten times the data"));
+    }
     let scene = Scene {
-        requests: reads.map(|it| Request { is_unhurried: true, ..it.into() }).collect(),
+        requests: reads.into_iter().take(MOST_READS).map(|it| Request { is_unhurried: true, ..it.into() }).collect(),
         lead: (0..TIMES).map(|it| fresh.copy(it)).collect(),
         copies: 1,
         fault: Some(Fault::MoreData),

@@ -70,6 +70,9 @@ pub(super) fn between(judge: &mut Judge<'_>, spec: &TrialSpec, pair: [Request; 2
 }
 
 pub(super) fn judge(judge: &mut Judge<'_>, scene: &Scene) -> Asked<Vec<Alarm>> {
+    if let Some(alarm) = deadlock(judge, &scene.at(judge.memory.depth))? {
+        return Ok(vec![alarm]);
+    }
     let (damage, scene) = (judge.judge(scene)?, scene.at(judge.memory.depth));
     let seen = judge.see(&scene)?;
     // A lock in memory cannot be heard, so nothing can aim at the gap between two sections that it guards.
@@ -86,6 +89,33 @@ pub(super) fn judge(judge: &mut Judge<'_>, scene: &Scene) -> Asked<Vec<Alarm>> {
         error => error.map(Flaw::ServerError),
     };
     Ok(flaw.map(|it| Alarm::new(&scene, it)).into_iter().chain(damage).collect())
+}
+
+/// Requests that are answered in turn get no answer together, and their retries get none until a restart. Locks in memory
+/// leave no other trace, since nothing is stored and the reads may not need them.
+fn deadlock(judge: &Judge<'_>, scene: &Scene) -> Asked<Option<Alarm>> {
+    let hangs = |answers: &[Answer]| answers.iter().any(|it| it.has_timed_out);
+    let seen = judge.see(scene)?;
+    if !hangs(&seen.answers) {
+        return Ok(None);
+    }
+    let stuck = Vec::from_iter((0..seen.answers.len()).filter(|it| seen.answers[*it].has_timed_out));
+    for order in allowed(scene, &[]) {
+        // The retry has to be answered there too.
+        let again = Scene { retries: vec![0, 1], ..Scene::reference(&order, scene.depth) };
+        if hangs(&judge.see(&again)?.answers) || hangs(&judge.see(&again)?.retries) {
+            return Ok(None);
+        }
+    }
+    let retried = Scene { retries: stuck.clone(), ..scene.clone() };
+    if !hangs(&judge.see(&retried)?.retries) || hangs(&judge.see(&retried.varied(Variation::Restart))?.retries) {
+        return Ok(None);
+    }
+    let [one, other, first] = [0, 1, stuck[0]].map(|it| judge.rehearsal().name(scene.requests[it].step));
+    let pair = if one == other { format!("two `{one}`") } else { format!("`{one}` and `{other}`") };
+    let headline = format!("After {pair} at once, `{first}` gets no answer until the application is restarted.");
+    let fix = "take locks in the same order everywhere, and give each wait for one a timeout.";
+    Ok(Some(Alarm::new(&retried, Flaw::Broken { what: "service after a race".into(), headline, fix })))
 }
 
 /// The words of a 5xx or of a deadlock's victim that no serial order has, with the store's own error.

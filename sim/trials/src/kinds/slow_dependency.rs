@@ -1,14 +1,14 @@
-//! A server that a request calls never answers, or is away for good.
+//! A server that a request calls answers late or never, or is away for good.
 //!
 //! A database is left out. Its timeouts are the server's own, and that never gets a statement which is held.
 
-use super::{Aimed, Kind, OF_SERVICE, once};
+use super::{Aimed, Kind, OF_SERVICE, again, once};
 use crate::judge::{Alarm, Asked, Judge, seconds};
 use crate::observation::Observation;
-use crate::player::AFTERMATH;
-use crate::scene::{Aim, Fault, Scene};
+use crate::player::{AFTERMATH, AN_HOUR};
+use crate::scene::{Aim, Depth, Fault, Scene};
 use crate::spec::TrialSpec;
-use seedstorm_protocols::trace::Peer;
+use seedstorm_protocols::trace::{Act, Event, Peer};
 use std::collections::BTreeSet;
 
 /// Two layers that each try three times make nine.
@@ -37,7 +37,8 @@ fn scenes(judge: &mut Judge<'_>, spec: &TrialSpec) -> Asked<Vec<Aimed>> {
             let scene = Scene { aim: Some(aim.clone()), bystanders, ..scene.clone() };
             let alone = Scene { copies: 1, ..scene.clone() };
             let absence = (!is_a_store(&call.peer)).then(|| ("away at", Scene { fault: Some(Fault::Absence), ..alone.clone() }));
-            for (words, scene) in [("no answers to", scene), ("no answer to", alone)].into_iter().chain(absence) {
+            let late = ("late answers to", Scene { fault: Some(Fault::Delay), ..scene.clone() });
+            for (words, scene) in [("no answers to", scene), ("no answer to", alone), late].into_iter().chain(absence) {
                 all.push(Aimed { at: format!("{at}: {words} {}", aim.words()), scene, is_likely });
             }
         }
@@ -46,6 +47,9 @@ fn scenes(judge: &mut Judge<'_>, spec: &TrialSpec) -> Asked<Vec<Aimed>> {
 }
 
 fn judge(judge: &mut Judge<'_>, scene: &Scene) -> Asked<Vec<Alarm>> {
+    if scene.fault == Some(Fault::Delay) {
+        return again::judge(judge, scene);
+    }
     let (seen, name) = (judge.see(scene)?, judge.name_of(scene));
     let Some(peer @ Peer::Server(server, _)) = seen.caught.map(|it| &seen.events[it].peer) else { return Ok(Vec::new()) };
     let (server, is_a_store) = (&judge.setting.machines[*server], judge.rehearsal().protocol_of(peer).is_some());
@@ -79,6 +83,31 @@ fn judge(judge: &mut Judge<'_>, scene: &Scene) -> Asked<Vec<Alarm>> {
     let checker = Some(checker).filter(|it| (*it == "no-timeout" || are_its_own) && calm.answers[0].is_served());
     let sentence = format!("while `{server}` {state}, `{name}` {words}");
     Ok(Vec::from_iter(checker.map(|checker| Alarm::degraded(scene, checker, server, sentence))))
+}
+
+/// For the scene in which a call of a job is held while its lease ends. The worker was still waiting for that call if
+/// it has done nothing meanwhile, and goes on with its next statement as soon as it is let go.
+pub(super) fn job_without_a_timeout(judge: &Judge<'_>, scene: &Scene) -> Asked<Option<Alarm>> {
+    if scene.fault != Some(Fault::Stall) || scene.requests.len() > 1 {
+        return Ok(None);
+    }
+    let (scene, rehearsal) = (scene.at(Depth::Shown), judge.rehearsal());
+    let (seen, usual) = (judge.see(&scene)?, judge.reference(&scene.requests, Depth::Shown)?);
+    let Some((place, call)) = seen.caught.map(|it| (it, &seen.events[it])) else { return Ok(None) };
+    let is_its_work = |it: &&Event| it.actor == call.actor && it.act == Act::Send && rehearsal.is_news(it);
+    let mut usual = usual.events.iter().filter(is_its_work).skip_while(|it| it.shape() != call.shape());
+    let (next, expected) = (seen.events[place + 1..].iter().find(is_its_work), usual.nth(1));
+    let has_waited = next.zip(expected).is_some_and(|(next, expected)| {
+        let is_on_time = next.at_ns.checked_sub(seen.released_ns).is_some_and(|it| it < STALL_NS[1]);
+        is_on_time && next.shape() == expected.shape() && next.shape() != call.shape()
+    });
+    let Peer::Server(server, _) = call.peer else { return Ok(None) };
+    if !has_waited || seen.held_s < AN_HOUR.as_secs() || !rehearsal.is_to_a_dependency(call) {
+        return Ok(None);
+    }
+    let ([worker, server], name) = ([call.actor, server].map(|it| &judge.setting.machines[it]), judge.name_of(&scene));
+    let sentence = format!("while `{server}` does not answer the job of `{name}`, `{worker}` has not given up after an hour");
+    Ok(Some(Alarm::degraded(&scene, "no-timeout", &format!("{server} in {worker}"), sentence)))
 }
 
 /// A read that does not need the server waits for it. Any request may have to wait for a thread, so a short wait counts

@@ -77,6 +77,7 @@ impl<L: Lab> Player<'_, L> {
             let was_free = lab.caught().is_none() && scene.fault != Some(Fault::Delay);
             let _ = timeout(time, until(|| was_free && lab.caught().is_some())).await;
         } else {
+            seen.held_s += if lab.caught().is_some() && seen.released_ns == 0 { time.as_secs() } else { 0 };
             lab.let_pass(time);
         }
         sleep(GLIMPSE).await;

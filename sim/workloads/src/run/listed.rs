@@ -160,7 +160,22 @@ impl Client {
                 break;
             }
         }
+        self.knock().await;
         answer
+    }
+
+    /// All reads of a flow may need a login, so that a new client sends none. A machine that has answered nothing yet
+    /// gets the steps that need no values.
+    async fn knock(&mut self) {
+        let (flow, machine) = (&self.run.workload.flow, &self.session.target().name);
+        let is_sendable = |step: &usize| self.session.walk.values_for(&flow[*step]).is_some();
+        let mut steps = Vec::from_iter((0..flow.len()).filter(is_sendable));
+        steps.sort_by_key(|step| !flow[*step].is_safe());
+        for step in steps.into_iter().take(ENOUGH as usize) {
+            if !self.run.has_answered(machine) {
+                let _ = Client::new(&self.run, self.process).send_listed(step).await;
+            }
+        }
     }
 
     pub(super) async fn send_listed(&mut self, index: usize) -> Result<Value, Failure> {

@@ -20,6 +20,10 @@ pub(in crate::simulation) const ANSWER_US: Knob = Knob {
 const TICK_US: u64 = 4000;
 /// A price that is so many times the measured cost is far from the truth.
 const DEAREST: u64 = 8;
+/// One that is more than so many times has to be halved, too.
+const NEAR: u64 = 2;
+/// With fewer requests a second, an answer would cost as much as the usual timeouts allow.
+const LOWEST_RATE: u64 = 25;
 /// A thread that waits for a core has accepted its work, and cannot shed it as a real one might.
 const LONGEST_QUEUE: u64 = 64;
 /// When the fault of the real load comes.
@@ -29,15 +33,15 @@ fn is_a_storm(finding: &Finding) -> bool {
     finding.signature.checker == OVERLOAD && finding.excuse.is_none()
 }
 
-/// With `halves` halves of its rate, at the cost that keeps the machine as busy; or with no costs.
-fn varied(plan: &Plan, halves: u64, has_costs: bool) -> Plan {
+/// With `quarters` quarters of its rate, at the cost that keeps the machine as busy; or with no costs.
+fn varied(plan: &Plan, quarters: u64, has_costs: bool) -> Plan {
     let mut plan = plan.clone();
     plan.change_steps(|step| match &mut step.action {
         Action::OpenLoad { percent, busy, .. } => {
-            *percent = (*percent * halves / 2).max(1);
+            *percent = (*percent * quarters / 4).max(1);
             busy.retain(|_| has_costs);
         }
-        Action::Surge { percent } => *percent = (*percent * halves / 2).max(1),
+        Action::Surge { percent } => *percent = (*percent * quarters / 4).max(1),
         _ => {}
     });
     plan
@@ -65,8 +69,8 @@ impl SystemScenario {
         let command = self.load_line(&outcome.plan, watched.rate, percent.unwrap_or(100).max(100));
         let has_others = !outcome.result.record().violations().all(is_a_storm);
         let was_cut = Cell::new(false);
-        let excuse = (is_wanted() || has_others)
-            .then(|| self.excuse(&outcome.plan, watched, percent.is_some(), keep, &was_cut));
+        let excuse =
+            (is_wanted() || has_others).then(|| self.excuse(&outcome.plan, watched, percent, keep, &was_cut));
         outcome.result.amend(|record| {
             let Some(storm) = record.findings.iter_mut().find(|it| is_a_storm(it)) else { return };
             storm.clues.curve.iter_mut().for_each(|curve| curve.command.clone_from(&command));
@@ -92,11 +96,12 @@ impl SystemScenario {
         outcome.remarks.extend(command.map(|line| format!("to try the overload on real processes: {line}")));
     }
 
+    /// `price_percent` is the price in percent of the measured cost, unless it is far from that.
     fn excuse(
         &self,
         plan: &Plan,
         watched: &Watched,
-        is_near: bool,
+        price_percent: Option<u64>,
         keep: Keep,
         was_cut: &Cell<bool>,
     ) -> Option<Excuse> {
@@ -121,8 +126,12 @@ impl SystemScenario {
         if !run(plan.clone().with_steps(steps), false).1 {
             return Some(Excuse::Overloaded);
         }
-        let lasts = |halves, has_costs, is_patient| run(varied(plan, halves, has_costs), is_patient).0;
-        let is_confirmed = is_near && lasts(1, true, true) && lasts(4, true, false) || lasts(2, false, true);
+        let lasts = |quarters, has_costs, is_patient| run(varied(plan, quarters, has_costs), is_patient).0;
+        // The programs really do their work, so the longest run has the fewest requests.
+        let slowest = if watched.rate >= 4 * LOWEST_RATE { 1 } else { 2 };
+        let lasts_at_other_costs =
+            |percent| lasts(slowest, true, true) && (percent <= NEAR * 100 || lasts(8, true, false));
+        let is_confirmed = price_percent.is_some_and(lasts_at_other_costs) || lasts(4, false, true);
         (!is_confirmed).then_some(if watched.price_ns.is_some() {
             Excuse::Unconfirmed
         } else {

@@ -13,6 +13,7 @@ from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
 
 BUG = os.environ.get("BUG")
 pool, busy, tokens, forms, log = threading.Semaphore(2), set(), [], {}, []
+locks = [threading.Lock(), threading.Lock()]
 
 
 @contextlib.contextmanager
@@ -28,13 +29,21 @@ def connection():
     pool.release()
 
 
-def call(path):
+def take_a_late_answer(sock):
+    sock.settimeout(None)
+    if sock.recv(1):
+        pool.acquire()
+
+
+def call(path, method="GET"):
     for attempt in range(20 if BUG == "retries" else 1, 0, -1):
         link = http.client.HTTPConnection("partner", 8080, timeout=None if BUG == "patient" else 1)
         try:
-            link.request("GET", path)
+            link.request(method, path)
             return json.load(link.getresponse())
-        except OSError:
+        except OSError as error:
+            if BUG == "late" and isinstance(error, TimeoutError):
+                threading.Thread(target=take_a_late_answer, args=[link.sock.dup()], daemon=True).start()
             if attempt == 1:
                 raise
         finally:
@@ -59,6 +68,16 @@ def ship():
                 log.clear()
 
 
+def job():
+    time.sleep(0.5)
+    for path in ["/price", "/token"]:
+        while True:
+            with contextlib.suppress(OSError):
+                call(path, "POST")
+                break
+    sql("INSERT INTO orders VALUES (1)")
+
+
 def sql(text):
     with contextlib.closing(sqlite3.connect("/data/kiosk.db", isolation_level=None, timeout=20)) as db:
         return db.execute(text).fetchall()
@@ -78,6 +97,14 @@ class Handler(BaseHTTPRequestHandler):
         if self.path == "/form":
             forms[key := os.urandom(12).hex()] = None
             return {"key": key}
+        if self.path == "/jobs":
+            return threading.Thread(target=job).start()
+        if self.path.startswith("/move"):
+            first, second = self.path[-2:] if BUG == "order" else "01"
+            with locks[int(first)]:
+                call("/price")
+                with locks[int(second)]:
+                    return sql("INSERT INTO orders VALUES (1)")
         if self.command == "POST":
             with connection():
                 call("/price")

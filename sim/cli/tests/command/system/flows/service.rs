@@ -57,6 +57,43 @@ fn an_instance_that_answers_nothing_leaves_no_pass() {
 }
 
 #[test]
+fn an_instance_is_asked_even_if_every_read_needs_a_value_from_an_earlier_step() {
+    let (without, form) =
+        ("'pools', 'lifetimes'", "[[flow]]\n[[flow.step]]\nmethod = 'POST'\npath = '/form'");
+    let sandbox = kiosk("none", without);
+    let visit = VISIT.replace("[[flow]]", &format!("{form}\nextract.key = '/key'"));
+    sandbox.write("visit.toml", visit.replace("'/orders'", "'/orders?${key}'"));
+    let file = file("none", without).replace("'durability', ", "");
+    sandbox.write("seedstorm.toml", file.replace("env.BUG", "count = 2\nenv.BUG"));
+    assert_shows(&sandbox, (TEST, 0), "nothing failed");
+}
+
+#[test]
+fn two_steps_that_take_locks_in_memory_in_opposite_orders_fail() {
+    let moves = "[[flow]]\n[[flow.step]]\nmethod = 'POST'\npath = '/move/01'\n\
+                 [[flow.step]]\nmethod = 'POST'\npath = '/move/10'\n[[flow.step]]\npath = '/orders'";
+    for (bug, code, words) in [("none", 0, "nothing failed"), ("order", 1, "at once, `POST /move/")] {
+        let sandbox = kiosk(bug, "");
+        sandbox.write("visit.toml", moves);
+        sandbox
+            .write("seedstorm.toml", file(bug, "'pools', 'lifetimes', 'more_data'").replace("'races', ", ""));
+        assert_shows(&sandbox, (TEST, code), words);
+    }
+}
+
+#[test]
+fn a_job_that_waits_for_ever_is_a_warning() {
+    for bug in ["none", "patient"] {
+        let sandbox = kiosk(bug, "");
+        sandbox.write("visit.toml", VISIT.replacen("/orders", "/jobs", 1));
+        sandbox
+            .write("seedstorm.toml", file(bug, "'pools', 'lifetimes', 'more_data'").replace("'races', ", ""));
+        let screen = Vec::from_iter(sandbox.line(TEST, 0).split_whitespace()).join(" ");
+        assert_eq!(screen.contains("`api` has not given up after an hour"), bug == "patient", "{screen}");
+    }
+}
+
+#[test]
 fn what_does_not_recover_by_itself_fails_and_its_case_sees_the_fix() {
     for (bug, without, words) in [
         ("nested", "'lifetimes'", "After 24 `POST /orders` at once, `POST /orders` gets no answer until"),
@@ -66,6 +103,7 @@ fn what_does_not_recover_by_itself_fails_and_its_case_sees_the_fix() {
             "After 2 outages of `partner` during `POST /orders`, `POST /orders` gets 503 until",
         ),
         ("patient", "'lifetimes'", "After `partner` has left 2 calls of `POST /orders` unanswered"),
+        ("late", "'lifetimes'", "After 2 late answers from `partner` during `POST /orders`"),
         ("stale", "'pools'", "After a month, `POST /orders` gets 503 until the application is restarted"),
     ] {
         let sandbox = kiosk(bug, without);
@@ -120,5 +158,6 @@ fn a_step_that_costs_more_than_in_the_baseline_fails_beyond_its_limit() {
     sandbox.write("seedstorm.toml", file("each", without));
     assert_shows(&sandbox, (&line, 0), "`GET /orders` makes 5 statements, and made 1");
     sandbox.write("seedstorm.toml", file("each", without) + "max_statement_growth = 100");
+    assert_shows(&sandbox, (TEST, 0), "`max_statement_growth` has checked nothing");
     assert_shows(&sandbox, (&line, 1), "1 step beyond `max_statement_growth`");
 }
