@@ -43,7 +43,7 @@ pub use faults::shim;
 pub use faults::{free_address, notation, reserve_address, time_elections};
 pub use seedstorm_console::CancelToken;
 #[doc(hidden)]
-pub use seedstorm_load_generator::internal::{Capture, Extractor, Recorded, walk};
+pub use seedstorm_load_generator::internal::{Capture, Extractor, Machine, Recorded, own_time, walk};
 #[doc(inline)]
 pub use seedstorm_load_generator::{
     ActiveFault, Arrival, Bars, Driver, FaultLog, GooseScenarios, Hooks, LoadError, Logins, Options,

@@ -15,6 +15,9 @@ pub trait Progress {
     fn step_started(&self, _number: usize, _of: usize, _rps: f64, _length: Duration) {}
     /// A second of the run is over.
     fn second(&self, _interval: &Interval<'_>) {}
+    /// The requests of that second by their names, just before it.
+    #[doc(hidden)]
+    fn requests(&self, _names: &[String], _counts: &[RequestCounts]) {}
     /// A step is over and checked.
     fn step_done(&self, _step: &LoadStep) {}
     /// Something a person should know that is in no figure.
@@ -36,6 +39,36 @@ pub struct Interval<'a> {
     pub pacer_lag: Duration,
     /// CPUs that the nodes use, if they are processes that the run has started.
     pub node_cpus: Option<f64>,
+}
+
+/// What has become of some requests of one name.
+#[doc(hidden)]
+#[derive(Clone, Copy, Debug, Default)]
+pub struct RequestCounts {
+    /// Those that have failed.
+    pub failed: u64,
+    /// All by their intended latency. The ranges end at 100 µs, at twice that, and so on; the last has no end.
+    pub latencies: [u64; Self::RANGES],
+    /// The sum of those latencies.
+    pub seconds: f64,
+}
+
+impl RequestCounts {
+    /// The last but one ends at 6.5 s.
+    pub const RANGES: usize = 18;
+
+    pub(crate) fn note(&mut self, latency: Duration, is_ok: bool) {
+        let range = (latency.as_micros() as u64).div_ceil(100).next_power_of_two().ilog2() as usize;
+        self.latencies[range.min(Self::RANGES - 1)] += 1;
+        self.failed += u64::from(!is_ok);
+        self.seconds += latency.as_secs_f64();
+    }
+
+    /// Takes in others.
+    pub fn add(&mut self, other: &Self) {
+        self.latencies.iter_mut().zip(other.latencies).for_each(|(all, one)| *all += one);
+        (self.failed, self.seconds) = (self.failed + other.failed, self.seconds + other.seconds);
+    }
 }
 
 /// Says nothing.

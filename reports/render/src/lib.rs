@@ -18,6 +18,7 @@
 //! | `by_request` | what all formats say of a step's requests, limits and errors |
 //! | `repeats` | what counts of a rate that was driven several times |
 //! | [`knee`] | where a load bends, by three rules |
+//! | `bottleneck` | what limits it there |
 //! | [`window`] | the operations that show a history not to be linearizable |
 //! | [`comparison`] | a load against that of an earlier report |
 //! | [`json`], [`junit`], [`markdown`], [`terminal`], [`html`] | one form each |
@@ -44,6 +45,8 @@
 //! | `sample` | invented reports, for tests and for looking at the pages |
 
 pub mod bisection;
+#[doc(hidden)]
+pub mod bottleneck;
 pub mod causes;
 pub mod comparison;
 pub mod knee;

@@ -113,6 +113,8 @@ pub(crate) struct Session {
     pub(crate) login: Option<Login>,
     is_in_transaction: bool,
     is_autocommit_off: bool,
+    /// Its last command has left a transaction open.
+    pub(crate) is_open: bool,
     pub(crate) has_written: bool,
     transaction: u64,
     pub(crate) pushed: Vec<Pushed>,
@@ -133,6 +135,7 @@ impl Session {
         let transaction = self.transaction;
         let commits =
             command.control.or(is_alone.then_some(Control::COMMIT)).is_some_and(|it| self.control(it));
+        self.is_open = self.is_in_transaction || self.is_autocommit_off && command.control.is_none();
         let all = self.statement.get_or_insert_with(|| Statement { transaction, ..Statement::default() });
         let says_more =
             writes || !all.commits && (commits || all.reads.is_empty() && !command.reads.is_empty());

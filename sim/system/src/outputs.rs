@@ -152,6 +152,20 @@ impl Outputs {
         load.workload.with_values_of(&self.filled(load.spec.clone())).map(Arc::new)
     }
 
+    /// Those that the workload names as `USERNAME_2` and `PASSWORD_2`, and so on.
+    #[cfg(any(feature = "sim", feature = "real"))]
+    pub(crate) fn further_accounts(&self, load: &Load) -> seedstorm_workloads::Accounts {
+        let env = load.spec.variables();
+        let value = |name: &str| env.get(name).map(|it| self.fill(it));
+        let account = |number: usize| {
+            let pairs = ["USERNAME", "PASSWORD"]
+                .into_iter()
+                .filter_map(|it| value(it).zip(value(&format!("{it}_{number}"))));
+            Some(Vec::from_iter(pairs)).filter(|it| !it.is_empty())
+        };
+        (2..).map_while(account).collect()
+    }
+
     pub(crate) fn query(&self, query: Query) -> Query {
         query.map_texts(|text| self.fill(text))
     }

@@ -171,6 +171,8 @@ pub struct Scene {
     pub(crate) bystanders: Vec<usize>,
     /// The seconds that pass before each copy.
     pub(crate) waits_s: Vec<u64>,
+    /// In a race without an aim: the calls of both requests are held, so that each makes one at a time.
+    pub(crate) is_in_step: bool,
     /// It is the control of another scene: all is the same, but for the fault.
     pub(crate) is_spared: bool,
 }

@@ -31,7 +31,7 @@ mod workload;
 
 pub use protocol::Target;
 pub use query::{Query, QueryError};
-pub use run::{Answers, Client, Ending, Members, RequestFailed, Run};
 #[doc(hidden)]
-pub use run::{Sent, Wish};
+pub use run::{Accounts, Sent, Users, Visit, Wish};
+pub use run::{Answers, Client, Ending, Members, RequestFailed, Run};
 pub use workload::Workload;

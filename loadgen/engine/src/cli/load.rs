@@ -18,6 +18,7 @@ pub const LOAD_EXAMPLES: &str = "Examples:
   seedstorm load http://127.0.0.1:8080 --scenario shop.toml --rps 300
   seedstorm load http://127.0.0.1:8080/ --rps 200..10000
   seedstorm load http://127.0.0.1:8080/ --highest --slo 'p99<50ms'
+  seedstorm load http://127.0.0.1:8080/news --events 5 --traceparent --page load.html
   seedstorm load http://127.0.0.1:8080/ -n 1000 --rps 200 --allow-late
   seedstorm load http://127.0.0.1:8080/ -c 20 -z 30s -u \"ann:$PASSWORD\"
   seedstorm load http://127.0.0.1:8080/ --schedule spike:200..2000,at=4s,for=2s
@@ -44,7 +45,7 @@ pub struct LoadCommand {
     #[arg(long, value_name = "RATE", value_parser = Rates::parse, conflicts_with = "schedule")]
     rps: Option<Rates>,
 
-    /// Go on from there, doubling the rate, to find the highest that is sustained
+    /// Go on from there, doubling the rate, to find the highest that is sustained and what limits it
     #[arg(long, conflicts_with_all = ["schedule", "shard", "abort_on_breach"])]
     highest: bool,
 

@@ -60,6 +60,14 @@ pub(super) struct RequestArguments {
     #[arg(short = 'L', long)]
     location: bool,
 
+    /// Close a stream of server-sent events after so many, as a success [default: wait for its end]
+    #[arg(long, value_name = "COUNT")]
+    events: Option<std::num::NonZeroUsize>,
+
+    /// Give each request a W3C traceparent header, and list the trace ids of the slowest
+    #[arg(long)]
+    traceparent: bool,
+
     /// Send the requests of a scenario file; repeat it to mix files: `FILE=WEIGHT`
     #[arg(long = "scenario", value_name = "FILE", conflicts_with_all = ["method", "data", "form", "location"])]
     pub(super) scenarios: Vec<ScenarioSource>,
@@ -101,6 +109,8 @@ impl RequestArguments {
             ("--compressed", self.compressed),
             ("--location", self.location),
             ("--scenario", !self.scenarios.is_empty()),
+            ("--events", self.events.is_some()),
+            ("--traceparent", self.traceparent),
             ("--http2", self.http2),
             ("--cacert", client.cacert.is_some()),
             ("--cert", client.cert.is_some()),
@@ -124,6 +134,7 @@ impl RequestArguments {
         options.client = self.client.clone();
         options.token = self.token.clone();
         options.follow_redirects = self.location;
+        (options.events, options.traceparent) = (self.events, self.traceparent);
 
         if !self.scenarios.is_empty() {
             ensure!(

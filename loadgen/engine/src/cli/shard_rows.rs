@@ -1,7 +1,9 @@
 //! The rows of requests and limits of several generators, as one. Pure.
 
 use crate::latency::{add, from_text, latencies, summary};
-use reports::model::{ByteCount, ErrorCount, LimitResult, RequestFigures, StepBreakdown, Transfer};
+use reports::model::{
+    ByteCount, ErrorCount, LatencySummary, LimitResult, RequestFigures, StepBreakdown, Transfer,
+};
 use std::collections::BTreeMap;
 
 /// By step, of the steps of each shard. `None` if a shard's report has no rows.
@@ -23,6 +25,9 @@ fn step(parts: &[&StepBreakdown]) -> Option<StepBreakdown> {
             sum.received_bytes += one.received_bytes;
         }
     }
+    all.slowest = parts.iter().flat_map(|part| part.slowest.clone()).collect();
+    all.slowest.sort_by_key(|it| std::cmp::Reverse(it.latency_us));
+    all.slowest.truncate(reports::record::usage::SlowTrace::MOST);
     let rows = || parts.iter().flat_map(|part| &part.requests);
     for row in rows() {
         if all.requests.iter().all(|known| known.name != row.name) {
@@ -60,6 +65,13 @@ fn request(parts: &[&RequestFigures]) -> Option<RequestFigures> {
     }
     all.errors = sum_errors(parts.iter().flat_map(|part| &part.errors));
     all.intended = summary(&intended);
+    let worst = |of: fn(&RequestFigures) -> &Option<LatencySummary>| {
+        let own = || parts.iter().filter_map(|it| of(it).as_ref());
+        own()
+            .max_by_key(|it| it.p99_us)
+            .map(|it| LatencySummary { count: own().map(|it| it.count).sum(), ..it.clone() })
+    };
+    (all.first_event, all.event_gap) = (worst(|it| &it.first_event), worst(|it| &it.event_gap));
     Some(all)
 }
 

@@ -57,6 +57,7 @@ mod tests {
         for in_flight in [7, 1] {
             figures.lock().add(&Interval { in_flight, ..crate::live::quiet_second(&second, &latencies) });
         }
+        figures.lock().requests.entry("a \"b\"\n\\".into()).or_default().failed = 3;
         let mut connection = TcpStream::connect(address).expect("it listens");
         let request = b"GET /metrics HTTP/1.1\r\nhost: a\r\nconnection: close\r\n\r\n";
         connection.write_all(request).expect("it reads");
@@ -71,6 +72,8 @@ mod tests {
             "loadgen_latency_seconds_bucket{le=\"0.0002\"} 4",
             "loadgen_latency_seconds_bucket{le=\"6.5536\"} 4",
             "loadgen_latency_seconds_bucket{le=\"+Inf\"} 6",
+            r#"loadgen_request_failed_total{request="a \"b\"\n\\"} 3"#,
+            r#"loadgen_request_latency_seconds_count{request="a \"b\"\n\\"} 0"#,
             "# EOF",
         ] {
             assert!(answer.lines().any(|found| found == line), "{line} is not in {answer}");

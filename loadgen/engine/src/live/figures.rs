@@ -1,10 +1,11 @@
 //! What the generator tells Prometheus and OpenTelemetry, by the same names and in the same ranges.
 
 use crate::latency::{Latencies, by_range};
-use crate::progress::Interval;
+use crate::progress::{Interval, RequestCounts};
 use prometheus_client::collector::Collector;
 use prometheus_client::encoding::{DescriptorEncoder, NoLabelSet};
 use prometheus_client::metrics::MetricType;
+use std::collections::BTreeMap;
 
 /// Name and description of what is counted since the run began. Prometheus adds `_total`.
 pub(super) const COUNTERS: [(&str, &str); 4] = [
@@ -22,7 +23,13 @@ pub(super) const GAUGES: [(&str, &str); 3] = [
 /// The histogram.
 pub(super) const LATENCY: (&str, &str) =
     ("loadgen_latency_seconds", "From the moment a request was due to the end of its response");
-const RANGES: usize = 18;
+/// A counter and a histogram whose series have the name of a request in this label.
+pub(super) const REQUEST: &str = "request";
+pub(super) const REQUEST_FAILED: (&str, &str) =
+    ("loadgen_request_failed", "Requests of one name that failed");
+pub(super) const REQUEST_LATENCY: (&str, &str) =
+    ("loadgen_request_latency_seconds", "The intended latency of all requests of one name");
+const RANGES: usize = RequestCounts::RANGES;
 
 /// The figures of a run so far.
 #[derive(Clone, Debug, Default)]
@@ -32,6 +39,7 @@ pub(super) struct Figures {
     /// Answers by how long they took: the last range has no end.
     pub(super) latencies: [u64; RANGES],
     pub(super) latency_seconds: f64,
+    pub(super) requests: BTreeMap<String, RequestCounts>,
 }
 
 /// Ends of all ranges but the last: 100 us to 6.5 s.
@@ -71,9 +79,30 @@ impl Collector for Figures {
         for ((name, help), value) in GAUGES.iter().zip(&self.gauges) {
             encoder.encode_descriptor(name, help, None, MetricType::Gauge)?.encode_gauge(value)?;
         }
-        let buckets: Vec<(f64, u64)> = Self::ends().chain([f64::INFINITY]).zip(self.latencies).collect();
+        let buckets = |counts: [u64; RANGES]| Vec::from_iter(Self::ends().chain([f64::INFINITY]).zip(counts));
+        // The encoder writes a label as it is.
+        let label =
+            |name: &str| [(REQUEST, name.replace('\\', "\\\\").replace('"', "\\\"").replace('\n', "\\n"))];
+        let mut family =
+            encoder.encode_descriptor(REQUEST_FAILED.0, REQUEST_FAILED.1, None, MetricType::Counter)?;
+        for (name, counts) in &self.requests {
+            family
+                .encode_family(&label(name))?
+                .encode_counter::<NoLabelSet, u64, f64>(&counts.failed, None)?;
+        }
+        let mut family =
+            encoder.encode_descriptor(REQUEST_LATENCY.0, REQUEST_LATENCY.1, None, MetricType::Histogram)?;
+        for (name, RequestCounts { latencies, seconds, .. }) in &self.requests {
+            let count = latencies.iter().sum();
+            family.encode_family(&label(name))?.encode_histogram::<NoLabelSet>(
+                *seconds,
+                count,
+                &buckets(*latencies),
+                None,
+            )?;
+        }
         let mut histogram = encoder.encode_descriptor(LATENCY.0, LATENCY.1, None, MetricType::Histogram)?;
         let count = self.latencies.iter().sum();
-        histogram.encode_histogram::<NoLabelSet>(self.latency_seconds, count, &buckets, None)
+        histogram.encode_histogram::<NoLabelSet>(self.latency_seconds, count, &buckets(self.latencies), None)
     }
 }

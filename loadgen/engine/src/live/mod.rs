@@ -18,7 +18,7 @@ mod otlp;
 mod screen;
 mod tty;
 
-use crate::progress::Interval;
+use crate::progress::{Interval, RequestCounts};
 use crate::{Bars, Progress, Silent};
 use anyhow::Context;
 use dashboard::Dashboard;
@@ -125,6 +125,14 @@ impl Progress for Live {
         if let Some(pusher) = &self.pusher {
             pusher.second(&figures);
         }
+    }
+
+    fn requests(&self, names: &[String], counts: &[RequestCounts]) {
+        let figures = &mut self.figures.lock().requests;
+        names
+            .iter()
+            .zip(counts)
+            .for_each(|(name, counts)| figures.entry(name.clone()).or_default().add(counts));
     }
 
     fn step_done(&self, step: &LoadStep) {

@@ -2,7 +2,7 @@
 //!
 //! All figures count from the beginning of the run, so that one that does not arrive is made up for by the next.
 
-use super::figures::{COUNTERS, Figures, GAUGES, LATENCY};
+use super::figures::{COUNTERS, Figures, GAUGES, LATENCY, REQUEST, REQUEST_FAILED, REQUEST_LATENCY};
 use anyhow::Context;
 use reqwest::header::CONTENT_TYPE;
 use reqwest::{Client, Url};
@@ -74,29 +74,49 @@ async fn push(client: &Client, url: &str, body: String) -> reqwest::Result<()> {
 fn body(figures: &Figures, begin: SystemTime, now: SystemTime) -> String {
     // 64-bit integers are strings in the JSON of protocol buffers.
     let nanos = |time: SystemTime| time.duration_since(UNIX_EPOCH).unwrap_or_default().as_nanos().to_string();
-    let points = |mut point: Value| {
+    let dated = |mut point: Value| {
         point["startTimeUnixNano"] = nanos(begin).into();
         point["timeUnixNano"] = nanos(now).into();
-        json!([point])
+        point
     };
-    let counters = COUNTERS.iter().zip(figures.counters).map(|((name, help), count)| {
-        let points = points(json!({ "asInt": count.to_string() }));
+    let count = |count: u64| dated(json!({ "asInt": count.to_string() }));
+    let counter = |(name, help): (&str, &str), points: Vec<Value>| {
         let sum = json!({ "aggregationTemporality": CUMULATIVE, "isMonotonic": true, "dataPoints": points });
         json!({ "name": name, "description": help, "sum": sum })
-    });
+    };
+    let counters =
+        COUNTERS.into_iter().zip(figures.counters).map(|(words, value)| counter(words, vec![count(value)]));
     let gauges = GAUGES.iter().zip(figures.gauges).map(|((name, help), value)| {
-        let points = points(json!({ "asDouble": value }));
+        let points = [dated(json!({ "asDouble": value }))];
         json!({ "name": name, "description": help, "gauge": { "dataPoints": points } })
     });
-    let points = points(json!({
-        "count": figures.latencies.iter().sum::<u64>().to_string(),
-        "sum": figures.latency_seconds,
-        "bucketCounts": figures.latencies.map(|count| count.to_string()),
-        "explicitBounds": Figures::ends().collect::<Vec<f64>>(),
-    }));
-    let histogram = json!({ "aggregationTemporality": CUMULATIVE, "dataPoints": points });
-    let latency = json!({ "name": LATENCY.0, "description": LATENCY.1, "unit": "s", "histogram": histogram });
-    let metrics: Vec<Value> = counters.chain(gauges).chain([latency]).collect();
+    let ranges = |counts: &[u64], seconds: f64| {
+        dated(json!({
+            "count": counts.iter().sum::<u64>().to_string(),
+            "sum": seconds,
+            "bucketCounts": Vec::from_iter(counts.iter().map(u64::to_string)),
+            "explicitBounds": Figures::ends().collect::<Vec<f64>>(),
+        }))
+    };
+    let histogram = |(name, help): (&str, &str), points: Vec<Value>| {
+        let histogram = json!({ "aggregationTemporality": CUMULATIVE, "dataPoints": points });
+        json!({ "name": name, "description": help, "unit": "s", "histogram": histogram })
+    };
+    let named = |name: &str, mut point: Value| {
+        point["attributes"] = json!([{ "key": REQUEST, "value": { "stringValue": name } }]);
+        point
+    };
+    let requests = || figures.requests.iter();
+    let by_request = [
+        counter(REQUEST_FAILED, requests().map(|(name, it)| named(name, count(it.failed))).collect()),
+        histogram(
+            REQUEST_LATENCY,
+            requests().map(|(name, it)| named(name, ranges(&it.latencies, it.seconds))).collect(),
+        ),
+    ];
+    let latency = histogram(LATENCY, vec![ranges(&figures.latencies, figures.latency_seconds)]);
+    let by_request = by_request.into_iter().filter(|_| !figures.requests.is_empty());
+    let metrics: Vec<Value> = counters.chain(gauges).chain([latency]).chain(by_request).collect();
     let name = json!({ "key": "service.name", "value": { "stringValue": "loadgen" } });
     let scope = json!({ "scope": { "name": "loadgen" }, "metrics": metrics });
     json!({ "resourceMetrics": [{ "resource": { "attributes": [name] }, "scopeMetrics": [scope] }] })
@@ -106,6 +126,20 @@ fn body(figures: &Figures, begin: SystemTime, now: SystemTime) -> String {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn each_request_has_points_with_its_name() {
+        let mut figures = Figures::default();
+        figures.requests.entry("pay".into()).or_default().failed = 3;
+        let body: Value = serde_json::from_str(&body(&figures, UNIX_EPOCH, UNIX_EPOCH)).expect("JSON");
+        let metrics = &body["resourceMetrics"][0]["scopeMetrics"][0]["metrics"];
+        let [failed, latency] = [&metrics[8]["sum"], &metrics[9]["histogram"]].map(|it| &it["dataPoints"][0]);
+        let name = json!([{ "key": "request", "value": { "stringValue": "pay" } }]);
+        assert_eq!(
+            [&failed["asInt"], &failed["attributes"], &latency["attributes"]],
+            [&json!("3"), &name, &name]
+        );
+    }
 
     #[test]
     fn a_collector_finds_its_fields() {

@@ -177,6 +177,7 @@ impl<'a> Exchange<'a, '_> {
                 // Before the answer is checked: what that takes is not the target's.
                 outcome.time.end = Instant::now();
                 outcome.first_byte = self.connections.first_byte();
+                outcome.events = self.connections.events();
                 let answer = fetched.answer.as_ref().map_err(Refusal::clone);
                 outcome.status = answer.as_ref().ok().map(|answer| answer.status);
                 let result = answer.and_then(|answer| check(&message, answer, self.jar));

@@ -3,6 +3,7 @@
 use super::Progress;
 use super::address::Target;
 use super::answer::Answer;
+use super::events;
 use super::failure::Failure;
 use super::fields;
 use super::pool::Seat;
@@ -105,13 +106,17 @@ async fn stream(
     if !body.is_end_stream() {
         progress.first_byte = Some(Instant::now());
     }
-    while let Some(piece) = body.data().await {
+    let has_events =
+        head.headers.get("content-type").is_some_and(|it| events::are_announced_by(it.as_bytes()));
+    let mut has_enough = false;
+    while !has_enough && let Some(piece) = body.data().await {
         let piece = piece?;
         answer.append(&piece);
         body.flow_control().release_capacity(piece.len())?;
+        has_enough = has_events && progress.events.read(&answer.body);
     }
     let mut lines = fields::written(&head.headers);
-    let trailers = body.trailers().await?;
+    let trailers = if has_enough { None } else { body.trailers().await? };
     lines.extend(trailers.iter().flat_map(fields::written));
     answer.lines = lines.into();
     Ok((answer, trailers.unwrap_or(head.headers)))

@@ -17,11 +17,13 @@
 //! | `wire_bytes` | how many bytes the sockets have carried |
 //! | `network` | sockets, tasks and timers that a caller lends |
 //! | `fields`, `request`, `answer`, `coding` | the parts of messages: pure |
+//! | `events` | when the server-sent events of an answer come |
 //! | `failure`, `problem` | why a request counts as failed: its class, and the words |
 //! | `http1`, `http2`, `grpc`, `websocket` | one attempt at a request, in each protocol |
 
 use futures::future::{BoxFuture, Either, select};
 use std::future::poll_fn;
+use std::num::NonZeroUsize;
 use std::pin::{Pin, pin};
 use std::task::Poll;
 use std::time::{Duration, Instant};
@@ -33,6 +35,7 @@ mod answer;
 mod client;
 mod coding;
 mod dial;
+mod events;
 mod failure;
 mod fields;
 mod grpc;
@@ -104,6 +107,7 @@ struct Progress {
     first_byte: Option<Instant>,
     /// Attempts that have failed.
     attempts: usize,
+    events: events::Events,
 }
 
 /// The connections of one user.
@@ -115,12 +119,39 @@ pub struct Connections {
     timer: Option<Pin<Box<Sleep>>>,
     progress: Progress,
     reason: Option<String>,
+    most_events: Option<NonZeroUsize>,
+    /// The trace of which its requests are a part.
+    pub(crate) trace_id: Option<u128>,
+    /// How many have been.
+    spans: u64,
 }
 
 impl Connections {
     /// None yet.
     pub fn new(request_timeout: Duration) -> Self {
-        Self { kept: Vec::new(), request_timeout, timer: None, progress: Progress::default(), reason: None }
+        let (kept, timer, progress, reason, most_events, trace_id, spans) = Default::default();
+        Self { kept, request_timeout, timer, progress, reason, most_events, trace_id, spans }
+    }
+
+    /// A stream of server-sent events ends with so many.
+    pub(crate) fn taking_events(self, most_events: Option<NonZeroUsize>) -> Self {
+        Self { most_events, ..self }
+    }
+
+    /// When each server-sent event of the latest response has come.
+    pub(crate) fn events(&self) -> &[Instant] {
+        &self.progress.events.times
+    }
+
+    /// The request with a `traceparent` that asks for it to be sampled, unless it has one.
+    fn traced(&mut self, request: &[u8]) -> Option<Vec<u8>> {
+        let trace = self.trace_id?;
+        let (first, rest) = request.split_at(memchr::memchr(b'\n', request)? + 1);
+        let lines = &rest[..memchr::memmem::find(rest, b"\r\n\r\n")? + 2];
+        fields::values(lines, "traceparent").next().is_none().then_some(())?;
+        self.spans += 1;
+        let span = (trace as u64).wrapping_add(self.spans).max(1);
+        Some([first, format!("traceparent: 00-{trace:032x}-{span:016x}-01\r\n").as_bytes(), rest].concat())
     }
 
     /// When the latest response began to arrive. `None` if it came in one piece, which saves a clock read.
@@ -156,7 +187,9 @@ impl Connections {
     /// Why no complete response arrived. Any HTTP status is a response; a gRPC status other than OK is not.
     pub async fn ask(&mut self, target: &Target, request: &[u8], now: Instant) -> Result<Answer, Failure> {
         (self.progress, self.reason) = (Progress::default(), None);
-        let place = self.place(target);
+        self.progress.events.most = self.most_events;
+        let (place, traced) = (self.place(target), self.traced(request));
+        let request = traced.as_deref().unwrap_or(request);
         let timeout = self.request_timeout;
         let result = {
             let work = pin!(self.kept[place].ask(request, &mut self.progress));
@@ -177,6 +210,12 @@ impl Connections {
             None if !self.progress.sent => {
                 Problem::new(Failure::Connect, format!("no connection within {timeout:?}"))
             }
+            None if !self.events().is_empty() && self.most_events.is_none() => Problem::new(
+                Failure::Timeout,
+                format!(
+                    "the server-sent events did not end within {timeout:?}; --events says how many are enough"
+                ),
+            ),
             None if self.progress.first_byte.is_some() => Problem::new(
                 Failure::Timeout,
                 format!("the answer began, but did not end within {timeout:?}"),

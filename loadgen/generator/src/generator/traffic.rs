@@ -9,6 +9,7 @@ use crate::measurement::{Arrival, Driver, Kind, Outcome, User};
 use crate::options::Plan;
 use crate::scenario::{Logins, Mix, Session};
 use crate::{LoadError, Workload};
+use std::num::NonZeroUsize;
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
@@ -33,10 +34,10 @@ pub(super) struct Belongings {
 }
 
 impl Belongings {
-    pub(super) fn new(number: usize, request_timeout: Duration) -> Self {
+    pub(super) fn new(number: usize, request_timeout: Duration, most_events: Option<NonZeroUsize>) -> Self {
         Self {
             number,
-            connections: Connections::new(request_timeout),
+            connections: Connections::new(request_timeout).taking_events(most_events),
             logins: Logins::default(),
             driven: None,
         }
@@ -97,6 +98,7 @@ impl Traffic {
     /// Sends an arrival's requests. The boxes keep the future of a plain request small.
     pub(super) async fn serve<'a>(&'a self, arrival: &mut Arrival<'a>, own: &mut Belongings) {
         let (seq, connections) = (arrival.number(), &mut own.connections);
+        connections.trace_id = arrival.trace_id();
         match self {
             Self::Single(single) if single.follows_redirects => {
                 let mut exchange = Exchange { router: &single.router, connections, jar: &mut Jar::default() };
@@ -153,6 +155,7 @@ async fn send(
     let outcome = Outcome {
         time,
         first_byte: connections.first_byte(),
+        events: connections.events(),
         status,
         result,
         reason: refusal.as_ref().and_then(|refusal| refusal.reason.as_deref()),

@@ -6,6 +6,7 @@ use super::traffic::{Belongings, Traffic};
 use crate::measurement::{Arrival, Recorder, Told};
 use goose::goose::GooseUser;
 use std::borrow::Cow;
+use std::num::NonZeroUsize;
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -16,6 +17,7 @@ pub(crate) struct Work {
     pub(crate) traffic: Arc<Traffic>,
     pub(crate) recorder: Arc<Recorder>,
     pub(crate) request_timeout: Duration,
+    pub(crate) most_events: Option<NonZeroUsize>,
     /// Goose is to hear of each request, for a report of its own.
     pub(crate) tell_goose: bool,
 }
@@ -23,7 +25,7 @@ pub(crate) struct Work {
 impl Work {
     /// Serves tickets until the queue is closed, and tells goose's user of each request, if there is one.
     pub(crate) async fn serve(&self, number: usize, mut user: Option<&mut GooseUser>) {
-        let mut own = Belongings::new(number, self.request_timeout);
+        let mut own = Belongings::new(number, self.request_timeout, self.most_events);
         let mut next = self.queue.take().await;
         while let Some(Taken { ticket, waited }) = next {
             let mut arrival = Arrival::new(&self.recorder, ticket, waited);

@@ -36,6 +36,8 @@ pub(crate) struct Outcome<'a> {
     /// From its sending to the end of its answer.
     pub(crate) time: Range<Instant>,
     pub(crate) first_byte: Option<Instant>,
+    /// When each of its server-sent events has come.
+    pub(crate) events: &'a [Instant],
     /// `None` without an answer.
     pub(crate) status: Option<u16>,
     pub(crate) result: Result<(), Failure>,
@@ -48,7 +50,15 @@ pub(crate) struct Outcome<'a> {
 impl Outcome<'_> {
     /// A success that took no time, to be filled in.
     pub(crate) fn after(sent: Instant) -> Self {
-        Self { time: sent..sent, first_byte: None, status: None, result: Ok(()), reason: None, reading: None }
+        Self {
+            time: sent..sent,
+            first_byte: None,
+            events: &[],
+            status: None,
+            result: Ok(()),
+            reason: None,
+            reading: None,
+        }
     }
 }
 
@@ -127,6 +137,11 @@ impl<'a> Arrival<'a> {
         self.recorder.is_closed(&self.ticket)
     }
 
+    /// `None` unless the run traces its requests.
+    pub(crate) fn trace_id(&self) -> Option<u128> {
+        self.recorder.trace_id(&self.ticket)
+    }
+
     /// Hands it to a driver, which counts as sending it.
     pub(crate) fn drive(&mut self, driver: &'a dyn Driver) {
         self.driver = Some(driver);
@@ -188,6 +203,9 @@ impl<'a> Arrival<'a> {
             self.took.first_byte = Some(outcome.first_byte.unwrap_or(end).saturating_duration_since(sent));
         }
         self.result = self.result.and(outcome.result);
+        if !outcome.events.is_empty() {
+            self.recorder.heard_events(&self.ticket, row, sent, outcome.events);
+        }
         self.recorder.answered(&self.ticket, row, answer, (outcome.result, outcome.reason));
     }
 }

@@ -19,6 +19,7 @@ pub(crate) struct Snapshot {
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 struct MachineTicks {
     all: u64,
+    idle: u64,
     /// In which a hypervisor ran something else, although there was work.
     stolen: u64,
 }
@@ -84,15 +85,25 @@ impl Meter {
 fn machine_ticks(stat: &str) -> Option<MachineTicks> {
     let fields = stat.lines().next()?.strip_prefix("cpu ")?.split_whitespace().take(8);
     let ticks: Vec<u64> = fields.map(|field| field.parse().ok()).collect::<Option<_>>()?;
-    Some(MachineTicks { all: ticks.iter().sum(), stolen: *ticks.get(7)? })
+    Some(MachineTicks { all: ticks.iter().sum(), stolen: *ticks.get(7)?, idle: ticks[3] + ticks[4] })
 }
 
-/// `12 (load-worker) S 1 2 ...`: the name may itself hold brackets and spaces, so the last bracket counts.
-fn parse(stat: &str) -> Option<Thread> {
+/// The time in which the CPUs of the machine have had nothing to do, or have waited for a disk.
+pub(super) fn host_idle_ticks() -> Option<u64> {
+    machine_ticks(&std::fs::read_to_string("/proc/stat").ok()?).map(|it| it.idle)
+}
+
+/// `12 (load-worker) S 1 2 ...`: the name, and the fields from the third on. The name may itself hold brackets and
+/// spaces, so the last bracket counts.
+pub(super) fn fields(stat: &str) -> Option<(&str, std::str::SplitWhitespace<'_>)> {
     let (head, tail) = stat.rsplit_once(')')?;
-    let name = head.split_once('(')?.1.to_owned();
-    // After the name come field 3 (state) and on; user and system time are fields 14 and 15.
-    let mut times = tail.split_whitespace().skip(11);
+    Some((head.split_once('(')?.1, tail.split_whitespace()))
+}
+
+fn parse(stat: &str) -> Option<Thread> {
+    let (name, rest) = fields(stat)?;
+    // User and system time are fields 14 and 15.
+    let (name, mut times) = (name.to_owned(), rest.skip(11));
     let user: u64 = times.next()?.parse().ok()?;
     let system: u64 = times.next()?.parse().ok()?;
     Some(Thread { name, ticks: user + system })

@@ -18,7 +18,7 @@ pub fn latencies() -> Latencies {
 }
 
 /// An empty histogram that takes only the memory that its longest latency needs.
-fn growing() -> Latencies {
+pub(super) fn growing() -> Latencies {
     Histogram::new(3).expect("a precision that the crate documents as good")
 }
 

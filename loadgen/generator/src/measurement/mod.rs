@@ -8,6 +8,8 @@
 //! | `recorder`, `tally` | what came of all of them |
 //! | `rows` | the names under which requests are counted |
 //! | `probe`, `cpu` | how the generator itself was doing |
+//! | `machines` | what the host and the machines of the target did meanwhile |
+//! | `traces` | the ids that requests carry for a tracing tool |
 //! | `throughput` | how fast the target completed the arrivals, and whether it kept up: pure |
 //! | `slo` | what users are promised: pure |
 //! | `step` | may a step's figures be used, and did the target sustain it: pure |
@@ -16,6 +18,7 @@ mod arrival;
 pub(crate) mod cpu;
 mod driver;
 pub mod latency;
+pub(crate) mod machines;
 mod probe;
 mod recorder;
 mod rows;
@@ -23,6 +26,7 @@ mod slo;
 pub mod step;
 mod tally;
 mod throughput;
+mod traces;
 
 pub use arrival::Arrival;
 pub(crate) use arrival::{Extent, Outcome, Told};

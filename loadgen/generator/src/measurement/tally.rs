@@ -1,8 +1,10 @@
 //! Counts and latencies of a step, a second, a request and a series. Pure.
 
-use super::latency::{Latencies, Waits, add, latencies};
+use super::latency::{Latencies, Waits, add, growing, latencies};
 use super::throughput::Completions;
+use super::traces::Slowest;
 use crate::connection::Failure;
+use crate::progress::RequestCounts;
 use std::collections::BTreeMap;
 use std::sync::atomic::{AtomicBool, AtomicU64};
 
@@ -21,6 +23,7 @@ pub(crate) struct StepTally {
     pub(crate) completions: Completions,
     /// By row, as far as any was sent.
     pub(crate) requests: Vec<RequestTally>,
+    pub(crate) slowest: Slowest,
 }
 
 impl Default for StepTally {
@@ -37,6 +40,7 @@ impl Default for StepTally {
             first_byte: latencies(),
             completions: Completions::default(),
             requests: Vec::new(),
+            slowest: Slowest::default(),
         }
     }
 }
@@ -60,12 +64,16 @@ impl StepTally {
         add(&mut self.queue, &other.queue);
         add(&mut self.first_byte, &other.first_byte);
         self.completions.add(other.completions);
+        self.slowest.add(other.slowest);
         for (row, one) in other.requests.into_iter().enumerate() {
             let all = self.request(row);
             all.sent += one.sent;
             all.ok += one.ok;
             add_failures(&mut all.failures, one.failures);
             all.intended.add(&one.intended);
+            if let Some(events) = one.events {
+                all.events().iter_mut().zip(&*events).for_each(|(all, one)| add(all, one));
+            }
             for (failure, reason) in one.reasons {
                 all.reasons.entry(failure).or_insert(reason);
             }
@@ -82,6 +90,14 @@ pub(crate) struct RequestTally {
     /// Of the first failure of each class.
     pub(crate) reasons: BTreeMap<Failure, String>,
     pub(crate) intended: Waits,
+    /// The times to a first server-sent event, and the gaps between events.
+    pub(crate) events: Option<Box<[Latencies; 2]>>,
+}
+
+impl RequestTally {
+    pub(super) fn events(&mut self) -> &mut [Latencies; 2] {
+        self.events.get_or_insert_with(|| Box::new([growing(), growing()]))
+    }
 }
 
 /// What happened in one second, settle windows included.
@@ -94,10 +110,20 @@ pub(crate) struct SecondTally {
     pub(crate) failures: BTreeMap<Failure, u64>,
     pub(crate) intended: Waits,
     pub(crate) service: Waits,
+    /// By row.
+    pub(crate) requests: Vec<RequestCounts>,
 }
 
 impl SecondTally {
+    pub(super) fn request(&mut self, row: usize) -> &mut RequestCounts {
+        if row >= self.requests.len() {
+            self.requests.resize(row + 1, RequestCounts::default());
+        }
+        &mut self.requests[row]
+    }
+
     pub(super) fn add(&mut self, other: Self) {
+        other.requests.iter().enumerate().for_each(|(row, one)| self.request(row).add(one));
         self.sent += other.sent;
         self.ok += other.ok;
         self.failed += other.failed;

@@ -9,6 +9,7 @@ use http::header::{self, HeaderMap, HeaderValue};
 use reports::shards::Shard;
 use reqwest::Url;
 use std::collections::BTreeSet;
+use std::num::NonZeroUsize;
 use std::path::PathBuf;
 use std::sync::Arc;
 use std::time::{Duration, SystemTime};
@@ -52,6 +53,10 @@ pub struct Options {
     pub headers: HeaderMap,
     /// Whether [`Workload::Request`] follows redirects. A scenario says so itself.
     pub follow_redirects: bool,
+    /// Each request carries a `traceparent`, and the report lists the trace ids of the slowest.
+    pub traceparent: bool,
+    /// A stream of server-sent events is a success after so many events, and is then closed.
+    pub events: Option<NonZeroUsize>,
     /// The value of `${token}` in a scenario, and the bearer token of [`Workload::Metrics`].
     pub token: Option<String>,
     /// Stands in for a missing `token`; unlike that, it is not missed if nothing sends it.
@@ -113,6 +118,8 @@ impl Default for Options {
             workload: Workload::default(),
             headers: HeaderMap::new(),
             follow_redirects: false,
+            traceparent: false,
+            events: None,
             token: None,
             default_token: None,
             concurrency: None,
@@ -179,6 +186,9 @@ impl Options {
         self.credentials()?;
         if let Some(name) = AUTOMATIC_HEADERS.iter().find(|name| self.headers.contains_key(**name)) {
             return Err(refuse("--header", format!("`{name}` is set automatically; leave it out")));
+        }
+        if self.traceparent && self.headers.contains_key("traceparent") {
+            return Err(refuse("--traceparent", "each request gets one of its own; leave out the header"));
         }
         if HeaderValue::from_str(self.token()).is_err() {
             return Err(refuse("--token", "contains characters that are not allowed in an HTTP header"));

@@ -121,6 +121,9 @@ fn breakdown(plan: &Plan, names: &[String], tally: &StepTally, all: &Measured<'_
         figures.reasons =
             tally.reasons.iter().map(|(class, reason)| (class.to_string(), reason.clone())).collect();
         figures.intended = summary(latencies);
+        if let Some([firsts, gaps]) = tally.events.as_deref() {
+            (figures.first_event, figures.event_gap) = (Some(summary(firsts)), Some(summary(gaps)));
+        }
         figures.exact = plan.options.shard.map(|_| to_text(latencies));
         breakdown.requests.push(figures);
     }
@@ -129,6 +132,7 @@ fn breakdown(plan: &Plan, names: &[String], tally: &StepTally, all: &Measured<'_
         let RequestTally { sent, ok, .. } = tally.requests[row];
         Some(Measured { offered: sent, ok, latencies: &latencies[row] })
     });
+    breakdown.slowest = tally.slowest.named(names);
     breakdown.concurrency = plan.options.concurrency.map(|users| users as u64);
     breakdown
 }

@@ -2,8 +2,10 @@
 
 use crate::LoadError;
 use crate::faults::FaultLog;
+use crate::measurement::machines::Machine;
 use parking_lot::Mutex;
 use reports::model::{Judged, LoadDetail};
+use reports::record::usage::Usage;
 use std::sync::Arc;
 use std::time::Instant;
 
@@ -26,6 +28,20 @@ pub trait Hooks {
     fn target_cpus(&self) -> Option<f64> {
         None
     }
+
+    /// The machines that are to be observed in each step.
+    #[doc(hidden)]
+    fn machines(&self) -> Vec<Machine> {
+        Vec::new()
+    }
+
+    /// The measured part of a step begins.
+    #[doc(hidden)]
+    fn begin_to_listen(&self) {}
+
+    /// It has ended. Adds the calls between those machines.
+    #[doc(hidden)]
+    fn take_calls(&self, _usage: &mut Usage) {}
 
     /// The load is over: ends the faults, and heals the target.
     ///

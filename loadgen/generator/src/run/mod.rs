@@ -103,6 +103,7 @@ pub fn run_with_hooks(
         ..results.load
     };
     results.load = limits::conclude(load, plan);
+    reports::bottleneck::name(&mut results);
     Ok(results)
 }
 
@@ -115,7 +116,8 @@ fn start(
 ) -> Result<(Executor, Machinery), LoadError> {
     let (options, faults) = (&plan.options, hooks.injects_faults().then(|| faults.clone()));
     let kinds = traffic.kinds(|series| hooks.partition(series));
-    let recorder = Arc::new(Recorder::new(os::worker_threads(), kinds, faults.clone()));
+    let recorder =
+        Arc::new(Recorder::new(os::worker_threads(), kinds, faults.clone()).tracing(options.traceparent));
     // A second of arrivals: what waits longer than that is lost to its user anyway.
     let queue =
         Arc::new(Queue::new((plan.peak_rps as usize).max(QUEUE_MIN).max(options.concurrency.unwrap_or(0))));
@@ -129,6 +131,7 @@ fn start(
         traffic: traffic.clone(),
         recorder: recorder.clone(),
         request_timeout: plan.request_timeout,
+        most_events: options.events,
         tell_goose: options.goose_report.is_some(),
     };
     let executor = Executor::start(plan, work)?;

@@ -8,6 +8,7 @@ use crate::LoadError;
 use crate::generator::{Emission, Executor, Order, Source};
 use crate::measurement::cpu::Snapshot;
 use crate::measurement::latency::summary;
+use crate::measurement::machines::Watch;
 use crate::measurement::{Recorder, Window};
 use crate::options::Plan;
 use crate::progress::{Interval, Progress};
@@ -153,12 +154,14 @@ impl<'a> Load<'a> {
             reading
         });
         let first = first.or_else(|| Reading::take(self.plan));
-        let before = Snapshot::take();
+        let (before, watch) = (Snapshot::take(), self.watch_the_machines());
         self.executor.probe.reset();
         self.watch_measured(schedule)?;
         let (second, after) = (Reading::take(self.plan), Snapshot::take());
         let starved_share = self.executor.probe.late_share();
         let measured = self.measured.end.min(Instant::now()).saturating_duration_since(self.measured.start);
+        let mut usage = watch.and_then(Watch::finish);
+        usage.iter_mut().for_each(|usage| self.hooks.take_calls(usage));
         let paced = self.source.finish()?;
         self.drain()?;
         let readings = first.zip(second).zip(Reading::take(self.plan));
@@ -185,7 +188,15 @@ impl<'a> Load<'a> {
         let (step, mut breakdown) = conclude_step(self.plan, &paced, tally, surroundings);
         breakdown.transfer =
             readings.map(|((first, second), third)| transfer::of_step([first, second, third]));
+        breakdown.usage = usage.filter(|_| !interrupted);
         Ok(Some((step, breakdown)))
+    }
+
+    /// One rate on a URL has nothing to explain.
+    fn watch_the_machines(&self) -> Option<Watch> {
+        let machines = self.hooks.machines();
+        self.hooks.begin_to_listen();
+        (self.plan.options.climbs() || !machines.is_empty()).then(|| Watch::start(machines))?
     }
 
     /// As soon as possible; or, if others take part, when each of them has surely ended the step before.
@@ -287,6 +298,7 @@ impl<'a> Load<'a> {
             node_cpus: self.hooks.target_cpus(),
         };
         self.observer.second(&interval, &tally.failures);
+        self.progress.requests(&self.recorder.rows.names(), &tally.requests);
         self.progress.second(&interval);
         self.seconds.push(second);
         let before = std::mem::replace(&mut self.bytes, Reading::take(self.plan));

@@ -30,6 +30,7 @@ mod call;
 mod condition;
 mod expected;
 mod extraction;
+mod fields;
 mod flow;
 mod imported;
 mod mix;

@@ -1,6 +1,7 @@
 //! A scenario one request at a time, for a caller that wants each reply and chooses the order itself.
 
 use super::call::Call;
+pub use super::fields::{Field, fields};
 use super::names::Binding;
 use super::script::{Script, Visitor};
 use super::visit::{Memory, Visit};
@@ -179,6 +180,12 @@ impl Walk {
     /// From now on, placeholders stand for other values.
     pub fn begin_a_lap(&mut self) {
         self.lap += 1;
+        self.drawn.clear();
+    }
+
+    /// The same for a user of many, each of whom has a lap of their own.
+    pub fn jump_to_lap(&mut self, lap: u64) {
+        self.lap = lap;
         self.drawn.clear();
     }
 

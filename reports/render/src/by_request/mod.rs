@@ -6,6 +6,7 @@ use crate::format::{NONE, byte_rate, count, micros, micros_f64, percent, plural,
 use crate::model::{
     ErrorCount, LimitResult, LoadReport, LoadStep, RequestFigures, SloFigure, SloLimit, StepBreakdown,
 };
+use crate::record::usage::SlowTrace;
 use crate::repeats::lowest_failing;
 use crate::totals::{highest_carried, is_closed_loop};
 use crate::verdict::reaches;
@@ -13,6 +14,10 @@ use std::cmp::Reverse;
 
 /// The titles of [`request_cells`].
 pub(crate) const REQUEST_TITLES: [&str; 7] = ["sent", "errors", "error %", "p50", "p90", "p99", "max"];
+
+/// The titles of [`StepView::events`].
+pub(crate) const EVENT_TITLES: [&str; 6] =
+    ["events", "first p50", "first p99", "gap p50", "gap p99", "gap max"];
 
 /// A step with all that is known of it.
 #[derive(Clone, Copy)]
@@ -80,6 +85,24 @@ impl<'a> StepView<'a> {
 
     pub(crate) fn requests(&self) -> &'a [RequestFigures] {
         self.breakdown.map_or(&[], |breakdown| &breakdown.requests)
+    }
+
+    pub(crate) fn slowest(&self) -> &'a [SlowTrace] {
+        self.breakdown.map_or(&[], |breakdown| &breakdown.slowest)
+    }
+
+    /// The requests that have got server-sent events, each with its figures.
+    pub(crate) fn events(&self) -> Vec<(&'a str, [String; 6])> {
+        let of = |request: &'a RequestFigures| {
+            let (first, gap) = (request.first_event.as_ref()?, request.event_gap.clone().unwrap_or_default());
+            let [p50, p99, max] = [gap.p50_us, gap.p99_us, gap.max_us]
+                .map(|us| if gap.count == 0 { NONE.to_owned() } else { micros(us) });
+            Some((
+                request.name.as_str(),
+                [count(first.count + gap.count), micros(first.p50_us), micros(first.p99_us), p50, p99, max],
+            ))
+        };
+        self.requests().iter().filter_map(of).collect()
     }
 
     /// At most `most` requests, in the workload's order. Those that breached a limit, failed or were slow stay.

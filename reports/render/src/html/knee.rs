@@ -103,7 +103,7 @@ fn lower(steps: &[&LoadStep], x: &Scale) -> Markup {
     let y = Scale::linear(low, 100.0, LOWER.upward());
     html! {
         (axes(LOWER,
-            &Axis { scale: *x, ticks: rates(steps, x), text: rate, name: "offered requests per second (log)" },
+            &Axis { scale: *x, ticks: ticks(&Vec::from_iter(steps.iter().map(|step| step.target_rps)), x), text: rate, name: "offered requests per second (log)" },
             &Axis { scale: y, ticks: y.ticks(2), text: |tick| format!("{tick} %"), name: "ok" }))
         (series(steps, "c-good", |step| place(x, &y, step, good_share(step))))
     }
@@ -127,10 +127,10 @@ fn series(steps: &[&LoadStep], class: &str, place: impl Fn(&LoadStep) -> Option<
 }
 
 /// Rates of the steps as ticks, as far as their labels have room: near the knee steps lie close together.
-fn rates(steps: &[&LoadStep], x: &Scale) -> Vec<f64> {
+pub(super) fn ticks(rates: &[f64], x: &Scale) -> Vec<f64> {
     const APART: f64 = 50.0;
     // From the end: the highest rate is the one that matters.
-    let mut rates: Vec<f64> = steps.iter().rev().map(|step| step.target_rps).collect();
+    let mut rates: Vec<f64> = rates.iter().rev().copied().collect();
     rates.dedup_by(|next, kept| x.at(*kept).zip(x.at(*next)).is_none_or(|(kept, next)| kept - next < APART));
     rates
 }

@@ -27,7 +27,10 @@ pub(super) fn section(
             }
             (figures(load, breakdowns))
             @if !load.faults.is_empty() { (under_load::panel(load)) }
+            (super::usage::bottleneck(load, breakdowns))
             (requests::panel(load, breakdowns))
+            (requests::events(load, breakdowns))
+            (requests::traces(load, breakdowns))
             (super::errors::panel(load, breakdowns))
             div.pair {
                 (super::slo::panel(load, breakdowns))
@@ -39,6 +42,7 @@ pub(super) fn section(
                 (percentiles::panel(load))
                 (knee::panel(load))
             }
+            (super::usage::panels(load, breakdowns))
             @if !load.judged.names().is_empty() { (super::judges::panel(&[("Under load", &load.judged)])) }
             (steps::panel(load, breakdowns))
         }

@@ -60,6 +60,7 @@ mod terms;
 mod timeline;
 pub mod trend;
 mod under_load;
+mod usage;
 mod violations;
 mod window;
 

@@ -1,7 +1,8 @@
 //! The figures of each request: open for the step that explains the verdict, folded for the others.
 
 use super::parts::{Tone, badge, table};
-use crate::by_request::{REQUEST_TITLES, StepView, decisive, found_text, request_cells, steps};
+use crate::by_request::{EVENT_TITLES, REQUEST_TITLES, StepView, decisive, found_text, request_cells, steps};
+use crate::format::micros;
 use crate::model::{LoadReport, StepBreakdown};
 use crate::totals::is_valid;
 use maud::{Markup, html};
@@ -23,6 +24,50 @@ pub(super) fn panel(load: &LoadReport, breakdowns: &[StepBreakdown]) -> Markup {
             (of_step(&shown))
             @for view in steps(load, breakdowns).iter().filter(|view| view.number != shown.number) {
                 details { summary { "At " (title(view)) } (of_step(view)) }
+            }
+        }
+    }
+}
+
+/// Of server-sent events, if there are any.
+pub(super) fn events(load: &LoadReport, breakdowns: &[StepBreakdown]) -> Markup {
+    let Some(view) = decisive(load, breakdowns).filter(|it| !it.events().is_empty()) else { return html! {} };
+    let figures = EVENT_TITLES.map(|title| format!("#{title}"));
+    let titles = Vec::from_iter(["Request"].into_iter().chain(figures.iter().map(String::as_str)));
+    let rows = html! {
+        @for (name, cells) in view.events() {
+            tr { th.text scope="row" { (name) } @for cell in cells { td.number { (cell) } } }
+        }
+    };
+    html! {
+        div.panel.requests id="events" {
+            h3 { "Server-sent events at " (view.title(load)) }
+            p.remark { "The time from sending a request to its first event, and the gaps between its events." }
+            (table(&titles, &rows))
+        }
+    }
+}
+
+/// The slowest requests of all steps.
+pub(super) fn traces(load: &LoadReport, breakdowns: &[StepBreakdown]) -> Markup {
+    let Some(shown) = decisive(load, breakdowns).filter(|it| !it.slowest().is_empty()) else {
+        return html! {};
+    };
+    let of = |view: &StepView<'_>| {
+        let rows = html! {
+            @for it in view.slowest() {
+                tr { th.text scope="row" { (it.request) } td.number { (micros(it.latency_us)) } td { code { (it.trace_id) } } }
+            }
+        };
+        table(&["Request", "#latency", "Trace id"], &rows)
+    };
+    html! {
+        div.panel.requests id="traces" {
+            h3 { "The slowest requests at " (shown.title(load)) }
+            p.remark { "Look up a trace id in your tracing tool." }
+            (of(&shown))
+            @for view in steps(load, breakdowns).iter().filter(|view| view.number != shown.number) {
+                details { summary { "At " (view.title(load)) } (of(view)) }
             }
         }
     }

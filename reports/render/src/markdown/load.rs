@@ -1,7 +1,7 @@
 //! The summary's section on a load: its steps, requests, limits, errors and faults.
 
-use super::text::{cell, code};
-use crate::by_request::{REQUEST_TITLES, StepView, decisive, found_text, request_cells, steps};
+use super::text::{cell, code, prose};
+use crate::by_request::{EVENT_TITLES, REQUEST_TITLES, StepView, decisive, found_text, request_cells, steps};
 use crate::format::{count, percent, rate};
 use crate::model::{LoadReport, StepBreakdown, Validity};
 use crate::terminal::DUE;
@@ -23,6 +23,10 @@ pub(super) fn section(load: &LoadReport, breakdowns: &[StepBreakdown]) -> String
     };
     out.extend(steps(load, breakdowns).iter().map(|view| step_row(view, is_closed_loop(load.target_rps))));
     out += &format!("\n{DUE}\n");
+    if let Some((_, found)) = crate::bottleneck::shown(load, breakdowns) {
+        out += &format!("\n**Bottleneck:** {}\n\n", prose(&found.summary));
+        out.extend(found.evidence.iter().map(|it| format!("- {}\n", prose(it))));
+    }
     if let Some(view) = decisive(load, breakdowns) {
         out += &by_request(&view, &view.title(load));
     }
@@ -73,6 +77,9 @@ fn by_request(view: &StepView<'_>, at: &str) -> String {
             rows.map(|request| format!("{} | {}", code(&request.name), request_cells(request).join(" | ")));
         out += &table(&format!("request at {at}"), &REQUEST_TITLES, rows, view.requests().len());
     }
+    let events = view.events();
+    let rows = events.iter().map(|(name, cells)| format!("{} | {}", code(name), cells.join(" | ")));
+    out += &table(&format!("server-sent events at {at}"), &EVENT_TITLES, rows, events.len());
     let mut limits = if is_valid(view.step) { view.limits() } else { Vec::new() };
     limits.sort_by_key(|limit| limit.held);
     let rows = limits.iter().map(|limit| {

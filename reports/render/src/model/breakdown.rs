@@ -3,6 +3,7 @@
 //! It stands beside [`LoadReport`] and not in it: programs build that type field by field, so it cannot grow.
 
 use super::{ErrorCount, LatencySummary, LoadReport};
+use crate::record::usage::{Bottleneck, SlowTrace, Usage};
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
 
@@ -44,6 +45,18 @@ pub struct StepBreakdown {
     /// What went over the connections; `None` if they were not the generator's own.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub transfer: Option<Transfer>,
+    /// What the machines did meanwhile.
+    #[doc(hidden)]
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub usage: Option<Usage>,
+    /// Only the step that shows it best has it.
+    #[doc(hidden)]
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub bottleneck: Option<Bottleneck>,
+    /// With `--traceparent`, the slowest first.
+    #[doc(hidden)]
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub slowest: Vec<SlowTrace>,
     /// Those of all breakdowns, one after the other, belong to [`LoadReport::seconds`]; JSON has them there.
     #[serde(skip)]
     pub bytes_by_second: Vec<ByteCount>,
@@ -98,7 +111,13 @@ pub struct RequestFigures {
     pub reasons: BTreeMap<String, String>,
     /// End of the answer minus due time. A later step of a flow is due when the one before is over.
     pub intended: LatencySummary,
-    /// The same as a whole histogram; only in reports that are to be merged.
+    /// If the answers are server-sent events: from the sending of a request to its first event.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub first_event: Option<LatencySummary>,
+    /// From each of those events to the next.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub event_gap: Option<LatencySummary>,
+    /// `intended` as a whole histogram; only in reports that are to be merged.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub exact: Option<String>,
 }

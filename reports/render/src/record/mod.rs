@@ -9,6 +9,7 @@
 //! | `clues` | what a story needs to know of a finding |
 //! | `damage`, `grid`, `costs` | what a trial of a flow has found, which trials have run, and what each step costs |
 //! | `traffic` | offered and delivered load |
+//! | `usage` | what the machines did under a real load, and what limits them |
 //! | `campaign` | what belongs to no seed: kept cases, and how strict the campaign is |
 //! | `search` | the techniques of a seed, and what each has had in a campaign |
 //! | `compat` | how both travel in the frozen types of [`crate::model`] |
@@ -26,6 +27,7 @@ mod signature;
 #[cfg(test)]
 mod tests;
 mod traffic;
+pub mod usage;
 
 pub use campaign::{CampaignRecord, CaseOutcome, KeptCase};
 pub use clues::Clues;

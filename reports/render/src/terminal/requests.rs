@@ -2,8 +2,8 @@
 
 use super::paint::{Colour, Paint, plain};
 use super::{WIDTH, wrap};
-use crate::by_request::{REQUEST_TITLES, StepView, found_text, request_cells};
-use crate::format::{clip, plural};
+use crate::by_request::{EVENT_TITLES, REQUEST_TITLES, StepView, found_text, request_cells};
+use crate::format::{clip, micros, plural};
 use crate::model::{LimitResult, LoadReport};
 use crate::totals::is_valid;
 
@@ -24,6 +24,24 @@ pub(super) fn lines(load: &LoadReport, view: &StepView<'_>, paint: Paint) -> Vec
             lines.push(if view.is_over_limit(request) { paint.colour(Colour::Red, &line) } else { line });
         }
         lines.extend(more(view.requests().len(), MOST_ROWS, "request"));
+    }
+    if let events @ [_, ..] = &view.events()[..] {
+        let row = |name: &str, cells: [&str; 6]| {
+            let cells = String::from_iter(cells.map(|it| format!("{it:>10}")));
+            clip(&format!("  {:<NAME$}{cells}", clip(name, NAME)), WIDTH)
+        };
+        lines.extend([String::new(), paint.dim(&row(&format!("server-sent events{at}"), EVENT_TITLES))]);
+        lines.extend(
+            events.iter().take(MOST_ROWS).map(|it| row(&plain(it.0), it.1.each_ref().map(String::as_str))),
+        );
+        lines.extend(more(events.len(), MOST_ROWS, "request"));
+    }
+    if let Some(it) = view.slowest().first() {
+        lines.push(format!(
+            "  the slowest request{at} took {}, in trace {}",
+            micros(it.latency_us),
+            plain(&it.trace_id)
+        ));
     }
     let mut limits = view.limits();
     if !limits.is_empty() && is_valid(view.step) {

@@ -42,6 +42,7 @@ pub(super) fn lines(load: &LoadReport, breakdowns: &[StepBreakdown], paint: Pain
         lines.push(clip(&format!("  knee by {:<16}{}", knee.rule.name(), knee.text()), WIDTH));
     }
     lines.extend(decisive(load, breakdowns).and_then(|view| transfer_line(load, &view)));
+    lines.extend(bottleneck_lines(load, breakdowns, paint));
     let by_request = decisive(load, breakdowns)
         .filter(|_| !breakdowns.is_empty())
         .map(|view| requests::lines(load, &view, paint))
@@ -53,6 +54,14 @@ pub(super) fn lines(load: &LoadReport, breakdowns: &[StepBreakdown], paint: Pain
         lines.push(String::new());
     }
     [lines, rest].concat()
+}
+
+fn bottleneck_lines(load: &LoadReport, breakdowns: &[StepBreakdown], paint: Paint) -> Vec<String> {
+    let Some((_, found)) = crate::bottleneck::shown(load, breakdowns) else { return Vec::new() };
+    let summary = super::wrap(&format!("bottleneck: {}", found.summary), WIDTH - 2, 4);
+    let evidence = found.evidence.iter().flat_map(|it| super::wrap(it, WIDTH - 4, 4));
+    let summary = summary.iter().map(|it| format!("  {}", paint.bold(it)));
+    [String::new()].into_iter().chain(summary).chain(evidence.map(|it| format!("    {it}"))).collect()
 }
 
 fn transfer_line(load: &LoadReport, view: &StepView<'_>) -> Option<String> {

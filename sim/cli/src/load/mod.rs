@@ -26,6 +26,8 @@ const FAULT_EXAMPLES: &str = "
   seedstorm load --rps 500 --fault 'at 5s crash db-1' --fault 'at 12s isolate @leader for 3s'
       starts the programs of ./seedstorm.toml for real, and checks that no write is lost
       also terminate, pause, cut_symmetric A B, slow_link A B by 50ms, slow_disk A by 50ms
+  seedstorm load --highest --page load.html
+      sends the visit of ./seedstorm.toml at rising rates, and names the bottleneck
   seedstorm load --plan case.toml --page load.html
       a simulated case beside its real run
   seedstorm load trend history/*.json --page trend.html

@@ -66,6 +66,11 @@ impl Dialogue {
         self.session.login.as_ref()
     }
 
+    /// Whether the client has begun a transaction, and not ended it.
+    pub fn is_in_a_transaction(&self) -> bool {
+        self.session.is_open
+    }
+
     /// The statements and the rows since the last call.
     pub(crate) fn take_counts(&mut self) -> [u64; 2] {
         [&mut self.session.statements, &mut self.session.rows].map(std::mem::take)

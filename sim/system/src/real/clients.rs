@@ -5,8 +5,11 @@ use crate::driver::traffic::{OVERLOAD, Traffic};
 use crate::driver::{Driver, Halt, Host, Pool, Spell};
 use crate::system::Load;
 use parking_lot::Mutex;
+use seedstorm_load::Options;
 use seedstorm_plan::{Group, model::Property};
-use seedstorm_workloads::Run;
+use seedstorm_workloads::{Accounts, Client, Ending, Run, Users, Visit};
+use std::collections::VecDeque;
+use std::sync::atomic::{AtomicU64, Ordering::Relaxed};
 use std::sync::{Arc, OnceLock};
 
 const SECOND_NS: u64 = 1_000_000_000;
@@ -24,12 +27,64 @@ pub(super) struct BuiltIn {
     traffic: Mutex<Traffic>,
     /// Those of its flow.
     steps: usize,
+    users: OnceLock<Users>,
+    /// Those that wait for their next step, and how many have begun.
+    visits: Mutex<VecDeque<Visit>>,
+    begun: AtomicU64,
+    /// A server that turns everybody away would sustain any rate, so a refusal is an error in a search for that.
+    is_strict: bool,
+    refusals: AtomicU64,
 }
 
 impl BuiltIn {
-    pub(super) fn new(seed: u64, history: Arc<History>, load: &Load, regulars: u8) -> Self {
+    pub(super) fn new(options: &Options, history: Arc<History>, load: &Load, regulars: u8) -> Self {
         let (pool, steps) = (Pool::new(load, regulars.into()), load.workload.flow().len());
-        BuiltIn { run: OnceLock::new(), seed, pool, history, traffic: Mutex::default(), steps }
+        let (run, traffic, users, visits, begun, refusals) = Default::default();
+        let (seed, is_strict) = (options.seed, options.knee);
+        BuiltIn { run, seed, pool, history, traffic, steps, users, visits, begun, is_strict, refusals }
+    }
+
+    /// Before anybody else sends the flow. It gives notes about what it has found.
+    pub(super) async fn find_users(&self, accounts: Accounts) -> &[String] {
+        let Some(run) = self.run.get() else { return &[] };
+        match Client::new(run, 1).find_users(accounts).await {
+            Some(users) => &self.users.get_or_init(|| users).notes,
+            None => &[],
+        }
+    }
+
+    /// One operation of the load. In a flow, that is the next step of the visit that has waited longest.
+    pub(super) async fn arrive(&self) -> Option<Done> {
+        let Some((run, users)) = self.run.get().zip(self.users.get()) else { return self.act().await };
+        self.traffic.lock().offer(self.history.now_ns(), self.pool.busy());
+        let ((process, mut client), mut has_succeeded) = (self.pool.take(run), None);
+        // The last steps of a visit may have conditions that do not hold.
+        for may_go_on in [true, false] {
+            let waiting = may_go_on.then(|| self.visits.lock().pop_front()).flatten();
+            let visit;
+            (has_succeeded, visit) = client
+                .go_on(users, waiting.unwrap_or_else(|| users.begin(self.begun.fetch_add(1, Relaxed))))
+                .await;
+            self.visits.lock().extend(visit);
+            if has_succeeded.is_some() {
+                break;
+            }
+        }
+        client.take_sent().into_iter().for_each(|sent| self.traffic.lock().end(self.history.now_ns(), sent));
+        let is_refused = has_succeeded == Some(false) && client.ending() == Ending::Served;
+        self.refusals.fetch_add(u64::from(is_refused), Relaxed);
+        let ending = if is_refused && self.is_strict { Ending::Refused } else { client.ending() };
+        let acted = self.history.last_of(process).map(|done| Done { ending, ..done });
+        self.pool.put_back(process, client);
+        acted
+    }
+
+    /// A note about those that the figures do not show.
+    pub(super) fn refusals(&self) -> Option<String> {
+        let count = Some(self.refusals.load(Relaxed)).filter(|it| *it > 0 && !self.is_strict)?;
+        Some(format!(
+            "the application refused {count} of the requests, as with a 4xx. They count as served, except under --highest"
+        ))
     }
 
     /// One operation.

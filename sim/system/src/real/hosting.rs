@@ -4,6 +4,7 @@ use super::clients::BuiltIn;
 use super::cluster::{CLIENTS, Cluster};
 use super::faults::LEADER;
 use super::history::most_operations;
+use super::observer::Observer;
 use crate::driver::patience::until;
 use crate::driver::{
     ClientCall, ClientEnd, Conclusion, Driver, FaultRecord, Halt, Host, Notes, Output, Phase, Purpose, Spell,
@@ -46,6 +47,7 @@ pub(super) enum Clients {
 
 pub(super) struct RealHost<'a> {
     pub(super) cluster: &'a Cluster,
+    pub(super) observer: Option<&'a Observer<'a>>,
     /// Of each workload, and how many they are.
     pub(super) clients: Vec<Clients>,
     pub(super) client_counts: &'a [u8],
@@ -218,6 +220,18 @@ impl Host for RealHost<'_> {
         Some(clients.run.get_or_init(|| run).clone())
     }
 
+    async fn with_its_flow(&self, load: &Load, workload: Arc<Workload>) -> Result<Arc<Workload>, Halt> {
+        if let (Clients::BuiltIn(clients), 0) = (&self.clients[load.index], load.index) {
+            let accounts = self.notes().outputs.further_accounts(load);
+            for note in clients.find_users(accounts).await {
+                let note = self.notes().outputs.secrets(self.system()).hide(note);
+                self.tell(note);
+            }
+            self.observer.map(|it| it.alone_until_ns.get_or_init(|| self.now_ns()));
+        }
+        Ok(workload)
+    }
+
     fn clients(&self, load: &Load) -> u32 {
         self.client_counts[load.index].into()
     }
@@ -277,6 +291,7 @@ impl Host for RealHost<'_> {
             Halt::Inconclusive(reason)
         })?;
         if let Clients::BuiltIn(clients) = &self.clients[0] {
+            clients.refusals().into_iter().for_each(|note| self.tell(note));
             clients.check_the_traffic(self, &self.system().loads[0], self.has_a_schedule)?;
         }
         self.cluster.restart_the_excused().await.map_err(|error| Halt::Inconclusive(error.to_string()))

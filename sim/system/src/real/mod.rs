@@ -9,6 +9,7 @@
 //! | `host`, `network` | machines made of namespaces, and the links between them |
 //! | `images`, `isolation` | images as their roots; volumes and names |
 //! | `machines`, `log` | the programs, and their output |
+//! | `observer` | the calls between them, and where the time of each request goes |
 //! | `means`, `faults`, `disks` | what is done to processes and links; to disks and clocks |
 //! | `clients`, `own_client`, `pacing`, `history` | the workload, how the load engine paces it, and its record |
 
@@ -28,6 +29,7 @@ mod log;
 mod machines;
 mod means;
 mod network;
+mod observer;
 mod own_client;
 mod pacing;
 mod refusals;

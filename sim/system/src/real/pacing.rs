@@ -78,7 +78,7 @@ impl Source {
         match self {
             Source::BuiltIn { clients, runtime, .. } => {
                 let clients = clients.clone();
-                runtime.spawn(async move { clients.act().await }).await.ok()?
+                runtime.spawn(async move { clients.arrive().await }).await.ok()?
             }
             Source::Own { history, completions, timeout } => {
                 let mut client = completions.lock().pop()?;

@@ -7,6 +7,7 @@ use super::cluster::Cluster;
 use super::error::RealError;
 use super::history::{History, stored_writes};
 use super::hosting::{Abort, Clients, Event, RealHost};
+use super::observer::Observer;
 use super::pacing::Source;
 use crate::system::{Load, System};
 use check::history::Outcome;
@@ -14,7 +15,8 @@ use nix::sched::{CloneFlags, setns};
 use parking_lot::Mutex;
 use reports::model::{Judged, LoadReport, LoadResults};
 use reports::record::RunRecord;
-use seedstorm_load::{Hooks, LoadError, Options, Progress, Started, Workload};
+use reports::record::usage::Usage;
+use seedstorm_load::{Hooks, LoadError, Machine, Options, Progress, Started, Workload};
 use seedstorm_workloads::spec::Kind;
 use std::collections::BTreeSet;
 use std::fs::File;
@@ -29,6 +31,7 @@ const BACKLOG: usize = 1 << 16;
 
 struct Conductor<'a> {
     cluster: &'a Cluster,
+    observer: Option<&'a Observer<'a>>,
     has_faults: bool,
     started: Option<oneshot::Sender<Started>>,
     /// When the load has ended.
@@ -41,10 +44,23 @@ impl Hooks for Conductor<'_> {
     }
 
     fn begin(&mut self, run: &Started) -> Result<(), LoadError> {
+        self.observer.iter().for_each(|it| it.note_the_recipes());
         self.cluster.history.set_origin(run.begin);
         // If nobody listens, joining that thread tells why.
         let _ = self.started.take().map(|started| started.send(run.clone()));
         Ok(())
+    }
+
+    fn machines(&self) -> Vec<Machine> {
+        self.observer.map(Observer::machines).unwrap_or_default()
+    }
+
+    fn begin_to_listen(&self) {
+        self.observer.iter().for_each(|it| it.listener.begin_a_step());
+    }
+
+    fn take_calls(&self, usage: &mut Usage) {
+        self.observer.iter().for_each(|it| it.take_calls(usage));
     }
 
     fn end(&mut self, _cancelled: bool) -> Result<(), LoadError> {
@@ -83,7 +99,7 @@ fn clients(
 ) -> (Clients, Source) {
     let (history, count) = (cluster.histories[load.index].clone(), real.clients[load.index]);
     if load.client.is_none() {
-        let clients = Arc::new(BuiltIn::new(options.seed, history, load, count));
+        let clients = Arc::new(BuiltIn::new(options, history, load, count));
         let (runtime, timeout) = (runtime.handle().clone(), load.workload.timeout());
         return (Clients::BuiltIn(clients.clone()), Source::BuiltIn { clients, runtime, timeout });
     }
@@ -115,10 +131,14 @@ pub(super) fn run(
     options.check()?;
 
     let ((events, heard), faults, cancel) = (mpsc::channel(), &real.faults[..], &options.cancel);
-    let mut hooks = Conductor { cluster, has_faults: !faults.is_empty(), started: None, end_ns: 0 };
+    let observer =
+        faults.is_empty().then(|| Observer::start(cluster)).transpose().map_err(RealError::Network)?;
+    let observer = observer.as_ref();
+    let mut hooks = Conductor { cluster, observer, has_faults: !faults.is_empty(), started: None, end_ns: 0 };
     let (client_counts, has_load_begun, not_injected) = (&real.clients[..], false.into(), None.into());
     let host = RealHost {
         cluster,
+        observer,
         clients,
         client_counts,
         faults,
@@ -163,6 +183,7 @@ pub(super) fn run(
     let final_reads_ns = conclusion.final_reads_ns.filter(|_| load.workload.kind == Kind::Set);
     results.load.consistency =
         final_reads_ns.and_then(|moment| stored_writes(&cluster.history.entries(), moment));
+    observer.iter().for_each(|it| results.breakdowns.iter_mut().for_each(|step| it.complete(step)));
     complete(&mut results.load, &hooks, real, &record);
     Ok(results)
 }

@@ -1,10 +1,10 @@
 //! A mock takes a call for a repetition if it gives the same receipt for it. The key is the value that, once it is changed,
 //! gets another receipt.
 
-use crate::fields::{Field, fields};
 use crate::lab::{Call, Lab};
 use crate::rehearsal::Rehearsal;
 use crate::state::another;
+use seedstorm_load::walk::{Field, fields};
 use seedstorm_protocols::pattern::has_digit;
 use std::collections::{BTreeMap, BTreeSet};
 

@@ -1,6 +1,5 @@
 //! A second user signs up as the first one has, with other values, or has an account that the file names.
 
-use crate::fields::{Field, fields};
 use crate::lab::Lab;
 use crate::observation::Answer;
 use crate::player::user::ask;
@@ -9,6 +8,7 @@ use crate::scene::Request;
 use crate::state::another;
 use rt::time::sleep;
 use seedstorm_load::walk::Walk;
+use seedstorm_load::walk::{Field, fields};
 use seedstorm_template::secrets::is_secret;
 use std::collections::BTreeSet;
 

@@ -2,11 +2,11 @@
 //! clicks have two such values. They are found by changing one value at a time, until the second request takes effect.
 
 use super::{Asked, Judge};
-use crate::fields::{Field, fields};
 use crate::observation::Answer;
 use crate::rehearsal::Replacements;
 use crate::scene::Request;
 use crate::state::another;
+use seedstorm_load::walk::{Field, fields};
 use seedstorm_protocols::pattern::is_random;
 use std::collections::BTreeSet;
 

@@ -32,6 +32,11 @@ impl Answer {
         self.is_success || self.status.is_some_and(|it| it < 500)
     }
 
+    /// The same, unless it sheds the request. A pool that has leaked may do that for ever.
+    pub(crate) fn is_taken_on(&self) -> bool {
+        self.is_served() && self.status != Some(429)
+    }
+
     pub(crate) fn took_ns(&self) -> u64 {
         self.at_ns - self.sent_ns
     }
@@ -113,7 +118,7 @@ impl<'a> Judge<'a> {
         fix: &'static str,
     ) -> Asked<Option<Alarm>> {
         let afterwards = |scene: &Scene| Ok(&self.see(scene)?.get().service.afterwards[..]);
-        let failed = Vec::from_iter(afterwards(scene)?.iter().filter(|it| !it.1.is_served()));
+        let failed = Vec::from_iter(afterwards(scene)?.iter().filter(|it| !it.1.is_taken_on()));
         if failed.is_empty() {
             return Ok(None);
         }
@@ -123,7 +128,7 @@ impl<'a> Judge<'a> {
         // A refusal after a restart may only mean that a session or a form is gone.
         let is_repaired = |step: usize| {
             let is_usual = |it: &Answer| {
-                it.is_served() && answer_to(usual, step).is_some_and(|usual| usual.status == it.status)
+                it.is_taken_on() && answer_to(usual, step).is_some_and(|usual| usual.status == it.status)
             };
             answer_to(restarted, step).is_some_and(|it| it.is_success || is_usual(it))
         };
@@ -132,14 +137,14 @@ impl<'a> Judge<'a> {
         let warn = |checker, sentence| Ok(Some(Alarm::degraded(scene, checker, name, sentence)));
         let (seen, is_a_write) =
             (&self.see(scene)?.get().service, failed.iter().all(|it| rehearsal.writes(it.0)));
-        if answer_to(usual, *step).is_some_and(|it| !it.is_served()) {
+        if answer_to(usual, *step).is_some_and(|it| !it.is_taken_on()) {
             // A write may fail only for coming twice, and a read for a quota.
             let sentence = format!(
                 "after {} `{name}` in turn, {effect} until the application is restarted",
                 scene.copies
             );
-            return if is_a_write { Ok(None) } else { warn("stuck-request", sentence) };
-        } else if answer_to(afterwards(&scene.at(Depth::Aged))?, *step).is_some_and(Answer::is_served) {
+            return if is_a_write || answer.is_served() { Ok(None) } else { warn("stuck-request", sentence) };
+        } else if answer_to(afterwards(&scene.at(Depth::Aged))?, *step).is_some_and(Answer::is_taken_on) {
             return warn(
                 "slow-recovery",
                 format!("after {occasion}, {effect} for more than {} s", RECOVERY.as_secs()),
@@ -148,7 +153,8 @@ impl<'a> Judge<'a> {
         let sentence = format!("{occasion}, {effect} until the application is restarted");
         // An application may keep the first answer for a key, also if that is an error.
         let is_at_once = |it: &Answer| it.status == answer.status && it.took_ns() < AT_ONCE_NS;
-        if seen.hits == 1 && is_a_write && seen.copies.iter().skip(1).all(is_at_once) {
+        // A 429 may be a quota of failures for the day.
+        if answer.is_served() || seen.hits == 1 && is_a_write && seen.copies.iter().skip(1).all(is_at_once) {
             return warn("stuck-request", format!("after {sentence}"));
         }
         let what = format!("service after {}", rehearsal.action_name(scene.requests[0].step));

@@ -2,7 +2,7 @@
 //! refused.
 
 use super::{Kind, USUAL, once, race};
-use crate::fields::fields;
+use seedstorm_load::walk::fields;
 use crate::judge::{Asked, Judge};
 use crate::rehearsal::Touch;
 use crate::scene::{Order, Request};

@@ -32,7 +32,7 @@ fn standstill_ns(judge: &Judge<'_>, seen: &Observation) -> u64 {
 }
 
 fn failed(seen: &Observation) -> Vec<&Answer> {
-    seen.service.copies.iter().filter(|it| !it.is_served()).collect()
+    seen.service.copies.iter().filter(|it| !it.is_served() || !it.is_taken_on() && it.took_ns() >= STANDSTILL_NS).collect()
 }
 
 /// The shape that the crowd sends far more often than the same requests do in turn, with both counts.
@@ -50,7 +50,7 @@ fn judge(judge: &mut Judge<'_>, scene: &Scene) -> Asked<Vec<Alarm>> {
         return Ok(vec![alarm]);
     }
     let failures = failed(&seen);
-    let Some(first) = failures.iter().min_by_key(|it| it.status == Some(503)) else {
+    let Some(first) = failures.iter().min_by_key(|it| matches!(it.status, Some(429 | 503))) else {
         let held = seen.events.iter().filter(|it| it.at_ns < seen.released_ns && judge.rehearsal().is_sql(&it.peer));
         let has_no_pool = BTreeSet::from_iter(held.map(|it| it.connection)).len() >= copies && copies < MANY_COPIES;
         return if has_no_pool { self::judge(judge, &Scene { copies: MANY_COPIES, ..scene.clone() }) } else { Ok(Vec::new()) };
@@ -68,7 +68,7 @@ fn judge(judge: &mut Judge<'_>, scene: &Scene) -> Asked<Vec<Alarm>> {
             ("starvation", format!("starve each other: nothing moves for {}, and {effect}", seconds(still_ns)))
         }
         // To shed load is right, and what two requests do to each other is a race.
-        None if first.status == Some(503) || !failed(&*judge.see(&Scene { copies: 2, ..scene.clone() })?).is_empty() => {
+        None if matches!(first.status, Some(429 | 503)) || !failed(&*judge.see(&Scene { copies: 2, ..scene.clone() })?).is_empty() => {
             return Ok(Vec::new());
         }
         None => ("overwhelmed", format!("are neither queued nor shed, and {effect}")),

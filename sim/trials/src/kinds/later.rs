@@ -89,19 +89,35 @@ fn fate(judge: &Judge<'_>, scene: &Scene, place: usize) -> Asked<Fate> {
     })
 }
 
+/// A program may pass on the refusal of a token that it has never renewed. But a restart also wipes an expiry that was
+/// meant, and kept in memory, so this only warns.
+fn stale_refusal(judge: &Judge<'_>, scene: &Scene, words: &str) -> Asked<Option<Alarm>> {
+    let (place, gently, name) = (scene.waits_s.len() - 1, scene.varied(Variation::Slow), judge.name_of(scene));
+    if fate(judge, &scene.varied(Variation::Restart), place)? != Fate::Works || fate(judge, &gently, place)? != Fate::HasExpired {
+        return Ok(None);
+    }
+    let gist = judge.see(&gently)?.service.copies[place].gist();
+    Ok(Some(Alarm::degraded(&gently, FAILS_LATER, name, format!("after {words}, `{name}` gets {gist} until a restart"))))
+}
+
 fn judge(judge: &mut Judge<'_>, whole: &Scene) -> Asked<Vec<Alarm>> {
     for (place, wait) in whole.waits_s.iter().enumerate() {
         let Some(rank) = WAITS_S.iter().position(|it| it.0 == *wait) else { continue };
-        if matches!(fate(judge, whole, place)?, Fate::Works | Fate::HasExpired) || fate(judge, &whole.spared(), place)? != Fate::Works {
+        let (own, scene) = (fate(judge, whole, place)?, Scene { waits_s: whole.waits_s[..=place].to_vec(), ..whole.clone() });
+        if own == Fate::Works || fate(judge, &whole.spared(), place)? != Fate::Works {
             continue;
+        } else if own == Fate::HasExpired {
+            match stale_refusal(judge, &scene, WAITS_S[rank].1)? {
+                Some(alarm) => return Ok(vec![alarm]),
+                None => continue,
+            }
         }
         let shorter = Scene { waits_s: vec![WAITS_S[rank.saturating_sub(1)].0], ..whole.clone() };
         if place == 0 && rank > 0 && !matches!(fate(judge, &shorter, 0)?, Fate::Works | Fate::HasExpired) {
             return Ok(Vec::new());
         }
         // One leap lets things expire that a timer would have renewed.
-        let (scene, words) = (Scene { waits_s: whole.waits_s[..=place].to_vec(), ..whole.clone() }, WAITS_S[rank].1);
-        let (gently, name) = (scene.varied(Variation::Slow), |step| judge.rehearsal().name(step));
+        let (words, gently, name) = (WAITS_S[rank].1, scene.varied(Variation::Slow), |step| judge.rehearsal().name(step));
         let warn = |step, sentence| Ok(vec![Alarm::degraded(&gently, FAILS_LATER, name(step), format!("after {words}, {sentence}"))]);
         return match fate(judge, &gently, place)? {
             Fate::Works | Fate::HasExpired => {

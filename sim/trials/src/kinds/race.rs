@@ -4,7 +4,7 @@ use super::{Aimed, Kind, Turn, USUAL};
 use crate::judge::{Alarm, Asked, Flaw, Judge, allowed};
 use crate::observation::{Answer, Observation};
 use crate::rehearsal::Touch;
-use crate::scene::{Fault, Request, Scene, Variation};
+use crate::scene::{Depth, Fault, Request, Scene, Variation};
 use crate::subjects::Subject;
 use crate::spec::TrialSpec;
 use seedstorm_protocols::pattern::{is_random, replace_words};
@@ -61,17 +61,24 @@ pub(super) fn between(judge: &mut Judge<'_>, spec: &TrialSpec, pair: [Request; 2
     }
     let is_likely = all.is_empty() || !judge.rehearsal().is_heard(pair[0].step);
     let scene = Scene { requests: pair.into(), fault: Some(Fault::Hold), ..Scene::default() };
+    // Two steps may take locks in memory in opposite orders, and make calls while they have the first.
+    let in_step = Scene { is_in_step: true, ..scene.clone() };
+    let calls = |it: &Request| judge.rehearsal().calls(it.step).next().is_some();
+    let may_deadlock = scene.requests[0].step != scene.requests[1].step && scene.requests.iter().all(calls);
     // With nothing to aim at, only chance has the two meet.
     let salts = (1..MEETINGS).filter(|_| all.is_empty());
     let more = Vec::from_iter(salts.map(|it| (format!("both at once #{}", it + 1), scene.varied(Variation::Reseeded(!it)))));
     let aimless = [("both at once".to_owned(), scene)].into_iter().chain(more);
     all.extend(aimless.map(|(at, scene)| Aimed { at, scene, is_likely }));
+    all.extend(may_deadlock.then(|| Aimed { at: "call by call".into(), scene: in_step, is_likely: true }));
     Ok(all)
 }
 
 pub(super) fn judge(judge: &mut Judge<'_>, scene: &Scene) -> Asked<Vec<Alarm>> {
     if let Some(alarm) = deadlock(judge, &scene.at(judge.memory.depth))? {
         return Ok(vec![alarm]);
+    } else if scene.is_in_step {
+        return Ok(Vec::new());
     }
     let (damage, scene) = (judge.judge(scene)?, scene.at(judge.memory.depth));
     let seen = judge.see(&scene)?;
@@ -91,15 +98,20 @@ pub(super) fn judge(judge: &mut Judge<'_>, scene: &Scene) -> Asked<Vec<Alarm>> {
     Ok(flaw.map(|it| Alarm::new(&scene, it)).into_iter().chain(damage).collect())
 }
 
+/// A proxy may give up before the user does.
+fn has_hung(answer: &Answer) -> bool {
+    answer.has_timed_out || answer.status == Some(504)
+}
+
 /// Requests that are answered in turn get no answer together, and their retries get none until a restart. Locks in memory
 /// leave no other trace, since nothing is stored and the reads may not need them.
 fn deadlock(judge: &Judge<'_>, scene: &Scene) -> Asked<Option<Alarm>> {
-    let hangs = |answers: &[Answer]| answers.iter().any(|it| it.has_timed_out);
+    let hangs = |answers: &[Answer]| answers.iter().any(has_hung);
     let seen = judge.see(scene)?;
     if !hangs(&seen.answers) {
         return Ok(None);
     }
-    let stuck = Vec::from_iter((0..seen.answers.len()).filter(|it| seen.answers[*it].has_timed_out));
+    let stuck = Vec::from_iter((0..seen.answers.len()).filter(|it| has_hung(&seen.answers[*it])));
     for order in allowed(scene, &[]) {
         // The retry has to be answered there too.
         let again = Scene { retries: vec![0, 1], ..Scene::reference(&order, scene.depth) };
@@ -113,6 +125,10 @@ fn deadlock(judge: &Judge<'_>, scene: &Scene) -> Asked<Option<Alarm>> {
     }
     let [one, other, first] = [0, 1, stuck[0]].map(|it| judge.rehearsal().name(scene.requests[it].step));
     let pair = if one == other { format!("two `{one}`") } else { format!("`{one}` and `{other}`") };
+    if !hangs(&judge.see(&retried.at(Depth::Aged).varied(Variation::NoRestart))?.retries) {
+        let sentence = format!("after {pair} at once, `{first}` gets no answer until their waits time out");
+        return Ok(Some(Alarm::degraded(&retried, "slow-recovery", first, sentence)));
+    }
     let headline = format!("After {pair} at once, `{first}` gets no answer until the application is restarted.");
     let fix = "take locks in the same order everywhere, and give each wait for one a timeout.";
     Ok(Some(Alarm::new(&retried, Flaw::Broken { what: "service after a race".into(), headline, fix })))

@@ -54,7 +54,8 @@ fn judge(judge: &mut Judge<'_>, scene: &Scene) -> Asked<Vec<Alarm>> {
     let Some(peer @ Peer::Server(server, _)) = seen.caught.map(|it| &seen.events[it].peer) else { return Ok(Vec::new()) };
     let (server, is_a_store) = (&judge.setting.machines[*server], judge.rehearsal().protocol_of(peer).is_some());
     if scene.copies > 1 {
-        let occasion = format!("`{server}` has left {} calls of `{name}` unanswered", seen.service.hits);
+        let calls = if seen.service.hits == 1 { "a call".to_owned() } else { format!("{} calls", seen.service.hits) };
+        let occasion = format!("`{server}` has left {calls} of `{name}` unanswered");
         // Few clients of a cache have a timeout unless they are told to, so that is only a warning.
         let broken = if is_a_store { None } else { judge.breakdown(scene, occasion, "give the call a timeout, and give back what it holds when that is up.")? };
         return Ok(Vec::from_iter(if broken.is_some() { broken } else { stall(judge, (scene, &seen), server)? }));
@@ -94,7 +95,7 @@ pub(super) fn job_without_a_timeout(judge: &Judge<'_>, scene: &Scene) -> Asked<O
     let (scene, rehearsal) = (scene.at(Depth::Shown), judge.rehearsal());
     let (seen, usual) = (judge.see(&scene)?, judge.reference(&scene.requests, Depth::Shown)?);
     let Some((place, call)) = seen.caught.map(|it| (it, &seen.events[it])) else { return Ok(None) };
-    let is_its_work = |it: &&Event| it.actor == call.actor && it.act == Act::Send && rehearsal.is_news(it);
+    let is_its_work = |it: &&Event| it.actor == call.actor && it.act != Act::Receive && rehearsal.is_news(it);
     let mut usual = usual.events.iter().filter(is_its_work).skip_while(|it| it.shape() != call.shape());
     let (next, expected) = (seen.events[place + 1..].iter().find(is_its_work), usual.nth(1));
     let has_waited = next.zip(expected).is_some_and(|(next, expected)| {

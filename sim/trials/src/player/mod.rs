@@ -24,7 +24,7 @@ use crate::observation::{Answer, Observation};
 use crate::rehearsal::{PAUSE, Rehearsal};
 use crate::scene::{Depth, Fault, Request, Scene, Variation};
 use crate::setting::Setting;
-use futures::future::join;
+use futures::future::{OptionFuture, join};
 use rt::time::{Instant, sleep, sleep_until};
 use seedstorm_load::walk::Walk;
 use seedstorm_protocols::sqlite::JOURNAL;
@@ -329,7 +329,8 @@ impl<'a, L: Lab> Player<'a, L> {
             self.submit_during_a_hold(second, self.sender_of(second).walk, (scene, Duration::ZERO), seen)
                 .await
         };
-        join(held, rival).await.into()
+        let conduct = OptionFuture::from(scene.is_in_step.then(|| self.keep_calls_in_step(scene)));
+        join(conduct, join(held, rival)).await.1.into()
     }
 
     /// The hold ends so long after the answer, or when the request waits too.

@@ -102,7 +102,6 @@ impl<L: Lab> Player<'_, L> {
 
     /// Without its fault, the copies come one after the other.
     async fn send_a_crowd(&self, scene: &Scene, walks: &[Walk], seen: &mut Observation) {
-        let lab = self.lab;
         if scene.is_spared {
             for (number, walk) in walks.iter().enumerate() {
                 seen.service.copies.push(self.send_a_copy(scene, number, walk).await);
@@ -113,18 +112,22 @@ impl<L: Lab> Player<'_, L> {
             sleep(STAGGER * number as u32).await;
             self.send_a_copy(scene, number, &walks[number]).await
         };
-        let conduct = async {
-            lab.hold_calls(true);
-            sleep(GATHERING + STAGGER * scene.copies as u32).await;
-            let released_ns = lab.now_ns();
-            for tick in (0..TICKS).rev() {
-                lab.hold_calls(tick > 0);
-                sleep(TICK).await;
-            }
-            released_ns
-        };
+        let conduct = self.keep_calls_in_step(scene);
         (seen.service.copies, seen.released_ns) = join(join_all((0..scene.copies).map(copy)), conduct).await;
         self.keep_the_events(seen);
+    }
+
+    /// Gives the moment at which the first calls are let go.
+    pub(super) async fn keep_calls_in_step(&self, scene: &Scene) -> u64 {
+        let lab = self.lab;
+        lab.hold_calls(true);
+        sleep(GATHERING + STAGGER * scene.copies as u32).await;
+        let released_ns = lab.now_ns();
+        for tick in (0..TICKS).rev() {
+            lab.hold_calls(tick > 0);
+            sleep(TICK).await;
+        }
+        released_ns
     }
 
     async fn send_again_and_again(&self, scene: &Scene, walk: &Walk, seen: &mut Observation) {
@@ -238,7 +241,7 @@ impl<L: Lab> Player<'_, L> {
             let (request, began) = (Request { reloads: true, ..request }, Instant::now());
             let answer = loop {
                 let answer = ask(lab, &request, &mut self.with_its_form(&request, &walk).await).await;
-                if answer.is_served() || !pause_before(deadline, began).await {
+                if answer.is_taken_on() || !pause_before(deadline, began).await {
                     break answer;
                 }
             };

@@ -11,6 +11,7 @@
 //! | `health` | which requests hang, or get errors |
 //! | `extra` | load beside that of a run's own clients |
 //! | `visits` | the requests and flows of a load scenario |
+//! | `users` | a visit for many users at once, each with values of their own |
 //! | `members` | which machines belong to the system now |
 //! | `generators`, `transactions` | what a client of each kind does next |
 
@@ -27,6 +28,7 @@ mod session;
 #[cfg(test)]
 mod tests;
 mod transactions;
+mod users;
 mod visits;
 
 use crate::journal::Journal;
@@ -40,6 +42,7 @@ use seedstorm_load::{ScriptRun, SiteCookies};
 use seedstorm_template::Random;
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
+pub use users::{Accounts, Users, Visit};
 
 /// The process number of the first client that only makes final reads.
 const FIRST_READER: u32 = 101;

@@ -25,6 +25,9 @@ pub(super) struct Session {
     /// Of the flows of a load scenario.
     pub(super) logins: Logins,
     pub(super) walk: seedstorm_load::walk::Walk,
+    /// For a step of one of many users: how it differs, and then what has come of it, without a body.
+    pub(super) edit: Option<crate::flows::Edit>,
+    pub(super) reply: Option<crate::flows::Reply>,
     pub(super) values: BTreeMap<String, String>,
     /// The beginning of the last reply, for a message.
     pub(super) last_reply: String,
@@ -68,6 +71,8 @@ impl Session {
             target,
             changes,
             route: Route::default(),
+            edit: None,
+            reply: None,
             logins: Logins::default(),
             walk: Default::default(),
             values,

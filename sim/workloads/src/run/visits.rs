@@ -3,7 +3,7 @@
 use super::Run;
 use super::session::Session;
 use crate::Target;
-use crate::flows::Port;
+use crate::flows::{Edit, Port, Reply};
 use crate::protocol::{Failure, Link, Reason, Sign, in_keys};
 use seedstorm_load::{Setback, Visitor, connection};
 use std::time::Duration;
@@ -65,12 +65,15 @@ impl Session {
     /// in again and again is no user's habit, and may keep a client locked out for good.
     async fn take_step(&mut self, visitor: &mut Visitor, number: usize) -> Result<(), Failure> {
         let flow = &self.run.workload.flow;
-        let reply = visitor.take(&flow[number], &mut self.walk, &Default::default()).await;
+        let reply =
+            visitor.take(&flow[number], &mut self.walk, self.edit.as_ref().unwrap_or(&Edit::default())).await;
+        let failure = reply.as_ref().map(|it| it.failure.clone());
+        self.reply = reply.filter(|_| self.edit.is_some()).map(|it| Reply { body: Vec::new(), ..it });
         if number + 1 == flow.len() {
             self.walk.begin_a_lap();
         }
         let Some((failure, text)) =
-            reply.ok_or(Failure::declined("an earlier step has given it no value"))?.failure
+            failure.ok_or(Failure::declined("an earlier step has given it no value"))?
         else {
             return Ok(());
         };

@@ -101,7 +101,8 @@ impl Connection {
             if read >= self.room {
                 self.room = ROOM_BYTES_MAX.min(4 * self.room);
             }
-            if reader.read(&mut self.buffer).map_err(garbage)? {
+            let is_whole = reader.read(&mut self.buffer).map_err(garbage)?;
+            if reader.has_enough(&mut progress.events) || is_whole {
                 return Poll::Ready(Ok(()));
             }
             progress.first_byte.get_or_insert_with(Instant::now);

@@ -4,6 +4,7 @@
 
 use crate::connection::HEAD_BYTES_MAX;
 use crate::connection::answer::Answer;
+use crate::connection::events::{self, Events};
 use crate::connection::fields::{each_line, is, is_blank, items, line, value};
 use bytes::{Buf, BytesMut};
 use memchr::{memchr, memrchr};
@@ -39,6 +40,7 @@ pub(super) struct Reader {
     to_head: bool,
     has_begun: bool,
     stays_open: bool,
+    has_events: bool,
     answer: Answer,
 }
 
@@ -49,9 +51,11 @@ pub(super) struct Reader {
 #[doc(hidden)]
 pub fn read_answer<'a>(pieces: impl IntoIterator<Item = &'a [u8]>) -> Result<Answer, &'static str> {
     let (mut reader, mut buffer) = (Reader::new(false), BytesMut::new());
+    let mut events = Events::default();
     for piece in pieces {
         buffer.extend_from_slice(piece);
-        if reader.read(&mut buffer)? {
+        let is_whole = reader.read(&mut buffer)?;
+        if reader.has_enough(&mut events) || is_whole {
             return Ok(reader.answer);
         }
     }
@@ -61,12 +65,27 @@ pub fn read_answer<'a>(pieces: impl IntoIterator<Item = &'a [u8]>) -> Result<Ans
 impl Reader {
     pub(super) fn new(to_head: bool) -> Self {
         let answer = Answer::new(0, Vec::new());
-        Self { next: Next::Head, searched: 0, to_head, has_begun: false, stays_open: false, answer }
+        Self {
+            next: Next::Head,
+            searched: 0,
+            to_head,
+            has_begun: false,
+            stays_open: false,
+            has_events: false,
+            answer,
+        }
     }
 
     /// Whether a byte has come.
     pub(super) fn has_begun(&self) -> bool {
         self.has_begun
+    }
+
+    /// Notes the server-sent events that have come. True if the answer ends with them, and so does its connection.
+    pub(super) fn has_enough(&mut self, events: &mut Events) -> bool {
+        let has_enough = self.has_events && events.read(&self.answer.body);
+        self.stays_open &= !has_enough || self.next == Next::Nothing;
+        has_enough
     }
 
     /// The answer, and whether the server keeps the connection.
@@ -165,7 +184,7 @@ impl Reader {
             self.answer.body.reserve_exact(length.min(RESERVED_BYTES_MAX) as usize);
         }
         self.stays_open = !said.close && (said.keep_alive || !is_old) && next != Next::Rest && status != 101;
-        self.answer.status = status;
+        (self.answer.status, self.has_events) = (status, said.has_events);
         // Without the blank line, so that more lines can be added.
         let kept = memrchr(b'\n', &lines[..lines.len() - 1]).map_or(0, |at| at + 1);
         let (start, length) = (first.len(), lines.len());
@@ -225,6 +244,7 @@ struct Framing {
     chunked: Option<bool>,
     close: bool,
     keep_alive: bool,
+    has_events: bool,
 }
 
 impl Framing {
@@ -241,6 +261,8 @@ impl Framing {
             } else if let Some(value) = value(line, "transfer-encoding") {
                 let last = items(value).filter(|item| !is(item, "identity")).last();
                 said.chunked = last.map(|item| is(item, "chunked")).or(said.chunked);
+            } else if let Some(value) = value(line, "content-type") {
+                said.has_events = events::are_announced_by(value);
             } else if let Some(value) = value(line, "connection") {
                 for item in items(value) {
                     said.close |= is(item, "close");

@@ -10,6 +10,7 @@ use super::rows::{Kind, Rows};
 use super::step::ON_TIME;
 use super::tally::{SecondTally, SeriesTally, StepTally, values};
 use super::throughput::Window;
+use super::traces::TraceIds;
 use crate::connection::Failure;
 use crate::faults::{Answered, FaultLog};
 use crate::schedule::Ticket;
@@ -99,6 +100,7 @@ pub(crate) struct Recorder {
     pub(crate) rows: Rows,
     /// Told of every request, if faults are injected.
     faults: Option<FaultLog>,
+    traces: Option<TraceIds>,
 }
 
 impl Recorder {
@@ -112,6 +114,26 @@ impl Recorder {
             series: kinds.iter().map(|_| SeriesTally::default()).collect(),
             rows: Rows::new(kinds),
             faults,
+            traces: None,
+        }
+    }
+
+    /// Whether arrivals have the ids of traces.
+    pub(crate) fn tracing(self, is_on: bool) -> Self {
+        Self { traces: is_on.then(TraceIds::default), ..self }
+    }
+
+    pub(super) fn trace_id(&self, ticket: &Ticket) -> Option<u128> {
+        self.traces.as_ref().map(|ids| ids.of(ticket))
+    }
+
+    /// The answer to a request that was `sent` has brought server-sent events at these times.
+    pub(super) fn heard_events(&self, ticket: &Ticket, row: usize, sent: Instant, times: &[Instant]) {
+        let mut shard = self.shard();
+        if let Some(first) = times.first().filter(|_| self.counts(ticket)) {
+            let [firsts, gaps] = shard.step.request(row).events();
+            record(firsts, first.saturating_duration_since(sent));
+            times.windows(2).for_each(|pair| record(gaps, pair[1] - pair[0]));
         }
     }
 
@@ -154,8 +176,12 @@ impl Recorder {
             faults.observe(&answer);
         }
         let mut shard = self.shard();
+        shard.second.request(row).note(answer.latency(), result.is_ok());
         if !self.counts(ticket) {
             return;
+        }
+        if let Some(id) = self.trace_id(ticket) {
+            shard.step.slowest.note((answer.latency(), row, id));
         }
         let tally = shard.step.request(row);
         match result {

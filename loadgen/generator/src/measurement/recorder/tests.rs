@@ -21,7 +21,7 @@ fn recorder(threads: usize, names: &[&str]) -> Recorder {
 fn outcome(sent: Instant, took: Duration, result: Result<(), Failure>) -> Outcome<'static> {
     let first_byte = Some(sent + Duration::from_micros(70));
     let reading = Some(result.map_or_else(Failure::reading, |()| Reading::Acknowledged));
-    Outcome { time: sent..sent + took, first_byte, status: None, result, reason: None, reading }
+    Outcome { time: sent..sent + took, first_byte, events: &[], status: None, result, reason: None, reading }
 }
 
 /// An arrival of one request, which is sent a millisecond after it was due.

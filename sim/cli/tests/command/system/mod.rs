@@ -43,6 +43,7 @@ mod spins;
 mod starts;
 mod time;
 mod told;
+mod users;
 mod verdicts;
 mod workloads;
 

@@ -91,6 +91,11 @@ impl Host {
         host.signal_all(None).map(|_| host)
     }
 
+    /// That of its first process, as this one sees it.
+    pub(super) fn pid(&self) -> u32 {
+        self.init.lock().id()
+    }
+
     pub(super) fn spawn(&self, launch: &Launch, stdout: Stdio, stderr: Stdio) -> io::Result<Running> {
         let mut command = Role::Program.command();
         command

@@ -1,7 +1,7 @@
-//! Ethernet frames with IPv4 packets, as far as the detour has to understand them. Pure.
+//! Ethernet frames with IPv4 packets, as far as the detour and the listener have to understand them. Pure.
 
 use super::netlink::Mac;
-use std::net::Ipv4Addr;
+use std::net::{Ipv4Addr, SocketAddrV4};
 
 pub(super) const DETOUR: Mac = mac_of(Ipv4Addr::BROADCAST);
 
@@ -21,6 +21,41 @@ pub(super) fn ends(frame: &[u8]) -> Option<(Ipv4Addr, Ipv4Addr)> {
     let address = |at: usize| frame.get(at..)?.first_chunk::<4>().map(|bytes| Ipv4Addr::from(*bytes));
     let is_ours = frame.starts_with(&DETOUR) && frame.get(12..ETHERNET_BYTES)? == IPV4;
     address(8).zip(address(ETHERNET_BYTES + 16)).filter(|_| is_ours)
+}
+
+/// A segment of TCP. It has no `Debug`: it may hold secrets.
+#[derive(Clone, Copy)]
+pub(super) struct Segment<'a> {
+    pub(super) from: SocketAddrV4,
+    pub(super) to: SocketAddrV4,
+    pub(super) sequence: u32,
+    pub(super) acknowledged: u32,
+    /// It is a client's first.
+    pub(super) opens: bool,
+    /// It ends its connection, in order or not.
+    pub(super) closes: bool,
+    pub(super) payload: &'a [u8],
+}
+
+impl<'a> Segment<'a> {
+    pub(super) fn of(frame: &'a [u8]) -> Option<Self> {
+        let [fin, syn, reset, ack] = [1, 2, 4, 16];
+        let packet = frame
+            .get(ETHERNET_BYTES..)
+            .filter(|it| frame[12..ETHERNET_BYTES] == IPV4 && it.get(9) == Some(&TCP))?;
+        let tcp = packet.get(usize::from(packet[0] & 0xf) * 4..)?;
+        let word = |bytes: &[u8], at: usize| bytes.get(at..)?.first_chunk().copied().map(u32::from_be_bytes);
+        let (ports, flags) = (word(tcp, 0)?, *tcp.get(13)?);
+        Some(Segment {
+            from: SocketAddrV4::new(word(packet, 12)?.into(), (ports >> 16) as u16),
+            to: SocketAddrV4::new(word(packet, 16)?.into(), ports as u16),
+            sequence: word(tcp, 4)?,
+            acknowledged: word(tcp, 8)?,
+            opens: flags & (syn | ack) == syn,
+            closes: flags & (fin | reset) != 0,
+            payload: tcp.get(usize::from(tcp[12] >> 4) * 4..)?,
+        })
+    }
 }
 
 /// Addresses a frame for which [`ends`] gave `to`, so that it can be sent on.
@@ -70,6 +105,7 @@ mod tests {
         #[test]
         fn no_frame_is_a_panic(rest in prop::collection::vec(prop_oneof![Just(0), Just(TCP), any::<u8>()], 0..80)) {
             let mut frame = [&DETOUR[..], &[0; 6], &IPV4, &rest].concat();
+            prop_assert!(Segment::of(&frame).is_none_or(|it| it.payload.len() < frame.len()));
             if let Some((_, to)) = ends(&frame) {
                 forward(&mut frame, to);
             }

@@ -7,13 +7,18 @@
 //! |---|---|
 //! | `netlink` | requests to the kernel |
 //! | `detour` | what becomes of the frames of a faulty link |
+//! | `listener`, `calls` | what machines ask each other under load, and how long that takes |
 //! | `frame` | addresses and checksums: pure |
 
+mod calls;
 mod detour;
 mod frame;
+mod listener;
 mod netlink;
 
+pub(super) use calls::Ends;
 pub(super) use detour::{Link, Trouble};
+pub(super) use listener::{Listener, now_ns};
 
 use detour::Detour;
 use frame::{DETOUR, mac_of};
@@ -32,6 +37,7 @@ const DETOUR_PORT: i32 = 101;
 pub(super) struct Network {
     /// Keeps the namespace of the bridge alive.
     hub: Netlink,
+    namespace: File,
     /// With the index of each one's device. Locked for as long as links are changed.
     hosts: Mutex<BTreeMap<Ipv4Addr, (Netlink, i32)>>,
     detour: Detour,
@@ -50,7 +56,8 @@ fn inside<T: Send>(namespace: Option<&File>, job: impl FnOnce() -> io::Result<T>
 impl Network {
     /// `seed` decides which frames are lost, and their delays.
     pub(super) fn new(seed: u64) -> io::Result<Self> {
-        let hub = inside(None, Netlink::open)?;
+        let (hub, namespace) =
+            inside(None, || Ok((Netlink::open()?, File::open("/proc/thread-self/ns/net")?)))?;
         hub.add_bridge(BRIDGE)?;
         let detour = inside(None, || {
             let namespace = File::open("/proc/thread-self/ns/net")?;
@@ -58,7 +65,12 @@ impl Network {
             Netlink::open()?.bring_up(DETOUR_PORT)?;
             Detour::start(seed)
         })?;
-        Ok(Network { hub, hosts: Mutex::default(), detour })
+        Ok(Network { hub, namespace, hosts: Mutex::default(), detour })
+    }
+
+    /// To all but the clients.
+    pub(super) fn listen(&self, clients: Ipv4Addr) -> io::Result<Listener> {
+        Listener::start(&self.namespace, clients)
     }
 
     pub(super) fn connect(&self, namespace: &File, address: Ipv4Addr) -> io::Result<()> {

@@ -104,12 +104,7 @@ impl Lab for SimulatedLab<'_> {
     }
 
     fn second_account(&self) -> Vec<(String, String)> {
-        let (env, outputs) = (self.load.spec.variables(), &self.context.notes().outputs);
-        let value = |name: &str| env.get(name).map(|it| outputs.fill(it));
-        ["USERNAME", "PASSWORD"]
-            .into_iter()
-            .filter_map(|it| value(it).zip(value(&format!("{it}_2"))))
-            .collect()
+        self.context.notes().outputs.further_accounts(self.load).into_iter().next().unwrap_or_default()
     }
 
     fn hide(&self, text: &str) -> String {

@@ -23,7 +23,7 @@ def connection():
     try:
         yield
     except OSError:
-        if BUG != "leak":
+        if BUG not in ("leak", "shed"):
             pool.release()
         raise
     pool.release()
@@ -51,7 +51,7 @@ def call(path, method="GET"):
 
 
 def price():
-    if not tokens or BUG != "stale":
+    if not tokens or BUG not in ("stale", "refused"):
         tokens[:] = [call("/token")]
     with connection() if BUG == "nested" else contextlib.nullcontext():
         if not call(f"/price?{tokens[0]}"):
@@ -68,13 +68,22 @@ def ship():
                 log.clear()
 
 
+@contextlib.contextmanager
+def lock(name):
+    if not locks[int(name)].acquire(timeout=500 if BUG == "timeout" else -1):
+        raise TimeoutError
+    try:
+        yield
+    finally:
+        locks[int(name)].release()
+
+
 def job():
     time.sleep(0.5)
-    for path in ["/price", "/token"]:
-        while True:
-            with contextlib.suppress(OSError):
-                call(path, "POST")
-                break
+    while True:
+        with contextlib.suppress(OSError):
+            call("/price", "POST")
+            break
     sql("INSERT INTO orders VALUES (1)")
 
 
@@ -100,10 +109,12 @@ class Handler(BaseHTTPRequestHandler):
         if self.path == "/jobs":
             return threading.Thread(target=job).start()
         if self.path.startswith("/move"):
-            first, second = self.path[-2:] if BUG == "order" else "01"
-            with locks[int(first)]:
+            first, second = self.path[-2:] if BUG in ("order", "timeout") else "01"
+            time.sleep(0.05 * int(first))
+            with lock(first):
                 call("/price")
-                with locks[int(second)]:
+                with lock(second):
+                    call("/token")
                     return sql("INSERT INTO orders VALUES (1)")
         if self.command == "POST":
             with connection():
@@ -122,7 +133,7 @@ class Handler(BaseHTTPRequestHandler):
         try:
             status, body = (forms[key], b"0") if forms.get(key) else (200, json.dumps(self.serve()).encode())
         except OSError:
-            status, body = 503, b""
+            status, body = {"shed": 429, "refused": 401}.get(BUG, 503), b""
         if key in forms:
             forms[key] = status
         self.wfile.write(b"HTTP/1.1 %d X\r\ncontent-length: %d\r\n\r\n%s" % (status, len(body), body))

@@ -69,10 +69,12 @@ fn an_instance_is_asked_even_if_every_read_needs_a_value_from_an_earlier_step() 
 }
 
 #[test]
-fn two_steps_that_take_locks_in_memory_in_opposite_orders_fail() {
+fn two_steps_that_take_locks_in_memory_in_opposite_orders_fail_unless_their_waits_end() {
     let moves = "[[flow]]\n[[flow.step]]\nmethod = 'POST'\npath = '/move/01'\n\
                  [[flow.step]]\nmethod = 'POST'\npath = '/move/10'\n[[flow.step]]\npath = '/orders'";
-    for (bug, code, words) in [("none", 0, "nothing failed"), ("order", 1, "at once, `POST /move/")] {
+    for (bug, code, words) in
+        [("timeout", 0, "until their waits time out"), ("order", 1, "at once, `POST /move/")]
+    {
         let sandbox = kiosk(bug, "");
         sandbox.write("visit.toml", moves);
         sandbox
@@ -131,6 +133,8 @@ fn an_answer_that_is_kept_for_the_key_of_a_form_neither_fails_nor_hides_a_leak()
 fn what_only_degrades_is_a_warning_with_its_figures() {
     for (bug, without, words) in [
         ("retries", "'lifetimes'", "`POST /orders` calls it 20 times for one request"),
+        ("shed", "'lifetimes', 'more_data'", "`POST /orders` gets 429 until the application is restarted"),
+        ("refused", "'pools', 'more_data'", "after a month, `POST /orders` gets 401 until a restart"),
         ("hasty", "'pools'", "if `api` is asked to end during `POST /orders`, that request gets no answer"),
         (
             "each",

@@ -5,10 +5,12 @@ use serde_json::Value;
 const MOST_FIELDS: usize = 100;
 
 /// A field with a text or a whole number.
-pub(crate) struct Field {
-    pub(crate) name: String,
+#[derive(Clone)]
+pub struct Field {
+    /// Its key.
+    pub name: String,
     /// As the body spells it, without quotes.
-    pub(crate) value: String,
+    pub value: String,
     /// Where it is in JSON.
     pointer: Option<String>,
     is_quoted: bool,
@@ -16,7 +18,7 @@ pub(crate) struct Field {
 
 impl Field {
     /// Its text in a request, and the text that gives it this value.
-    pub(crate) fn replacement(&self, value: &str) -> (String, String) {
+    pub fn replacement(&self, value: &str) -> (String, String) {
         let spell = |value: &str| match self.pointer {
             Some(_) => format!("\"{value}\""),
             None => format!("{}={value}", self.name),
@@ -25,7 +27,7 @@ impl Field {
     }
 
     /// As this field would spell a text.
-    pub(crate) fn spelled(&self, text: &str) -> String {
+    pub fn spelled(&self, text: &str) -> String {
         match self.pointer {
             Some(_) => Value::from(text)
                 .to_string()
@@ -38,18 +40,19 @@ impl Field {
     }
 
     /// Whether it has this text, in any spelling.
-    pub(crate) fn has(&self, text: &str) -> bool {
+    pub fn has(&self, text: &str) -> bool {
         let is_encoded =
             || form_urlencoded::parse(self.value.as_bytes()).next().is_some_and(|it| it.0 == text);
         self.value == text || self.pointer.is_none() && is_encoded()
     }
 
-    pub(crate) fn is_a_text(&self) -> bool {
+    /// Whether it holds a text that is not empty.
+    pub fn is_a_text(&self) -> bool {
         !self.value.is_empty() && (self.is_quoted || self.pointer.is_none())
     }
 
     /// The body with a number in this field.
-    pub(crate) fn with_number(&self, body: &str, number: u64) -> String {
+    pub fn with_number(&self, body: &str, number: u64) -> String {
         let (Some(pointer), Ok(mut whole)) = (&self.pointer, serde_json::from_str::<Value>(body)) else {
             let (old, new) = self.replacement(&number.to_string());
             return Vec::from_iter(body.split('&').map(|it| if it == old { &new } else { it })).join("&");
@@ -62,7 +65,7 @@ impl Field {
 }
 
 /// The outer ones first. Of a list, only those of its first item.
-pub(crate) fn fields(body: &str) -> Vec<Field> {
+pub fn fields(body: &str) -> Vec<Field> {
     let Ok(whole) = serde_json::from_str::<Value>(body) else {
         let pairs = body.split('&').filter_map(|it| it.split_once('='));
         let field = |(name, value): (&str, &str)| Field {

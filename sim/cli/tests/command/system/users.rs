@@ -1,0 +1,103 @@
+//! A visit under real load: each user has values of their own, and the machines are observed. No test looks at a speed.
+
+use crate::{Outcome, Sandbox};
+use reports::record::usage::Resource;
+use std::collections::BTreeSet;
+
+const SERVER: &str = r#"
+import http.client, json, sys
+from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
+names, keys = set(), set()
+
+class Handler(BaseHTTPRequestHandler):
+    def do_POST(self):
+        body = json.loads(self.rfile.read(int(self.headers["content-length"] or 0)) or "{}")
+        name, status = body.get("mail", self.path), 200
+        if self.path in ("/install", "/users"):
+            status = 409 if name in names else 201
+            names.add(name)
+        elif self.path == "/login":
+            status = 200 if name in names and body["password"] == "sesame" else 401
+        elif self.path == "/orders" and len(keys) >= int(sys.argv[1]):
+            status = 429
+        elif self.path == "/orders" and self.headers["key"] not in keys:
+            keys.add(self.headers["key"])
+            link = http.client.HTTPConnection("bank", 80)
+            link.request("POST", "/charges")
+            link.getresponse().read()
+            print("order of", self.headers["user"], flush=True)
+        text = json.dumps({"user": name}).encode()
+        self.wfile.write(b"HTTP/1.0 %d .\r\ncontent-length: %d\r\n\r\n%s" % (status, len(text), text))
+
+ThreadingHTTPServer.request_queue_size = 128
+ThreadingHTTPServer(("", 80), Handler).serve_forever()
+"#;
+const VISIT: &str = r#"[[flow]]
+step = [
+  { path = "/install", body = '{}' },
+  { path = "/users", body = '{"mail": "ann@example.test", "role": "buyer", "password": "sesame"}' },
+  { path = "/login", body = '{"mail": "ann@example.test", "password": "sesame"}', extract.user = "/user" },
+  { path = "/orders", body = '{}', headers = { user = "${user}", key = "9c9e6679-7425-40de-944b-e07fc1f90ae7" } },
+]"#;
+
+fn load(most_orders: u32, flags: &[&str]) -> (Sandbox, Outcome) {
+    let machine = |name| {
+        format!(
+            "[[machine]]\nname = '{name}'\nready.tcp = 80\ncommand = ['/usr/bin/python3', '-S', '-B', 'shop.py', '{most_orders}']\n"
+        )
+    };
+    let (sandbox, workload) = (
+        Sandbox::new(),
+        "kind = 'flows'\nprotocol = 'http'\nmachines = 'api'\nport = 80\nscenario = 'visit.toml'",
+    );
+    sandbox.write("shop.py", SERVER);
+    sandbox.write("visit.toml", VISIT);
+    sandbox.write("seedstorm.toml", format!("{}{}[workload]\n{workload}", machine("bank"), machine("api")));
+    let usual = "load --rps 15 --duration 2s --settle 0s --timeout 60s --allow-late --json load.json --page load.html --save saved";
+    let outcome = Outcome::of(sandbox.command(&Vec::from_iter(usual.split(' '))).args(flags));
+    outcome.assert_load_ran();
+    (sandbox, outcome)
+}
+
+fn breakdowns(sandbox: &Sandbox) -> Vec<reports::model::StepBreakdown> {
+    reports::json::from_bytes_by_request(sandbox.read("load.json").as_bytes()).unwrap().1
+}
+
+#[test]
+fn each_visit_signs_up_with_a_name_and_orders_with_a_key_of_its_own() {
+    let (sandbox, outcome) = load(1000, &[]);
+    let (step, log) = (breakdowns(&sandbox).remove(0), sandbox.read("saved/api.log"));
+    let buyers = BTreeSet::from_iter(log.lines().filter_map(|it| it.split_once("order of ")).map(|it| it.1));
+    let orders = step.requests.iter().find(|it| it.name == "POST /orders").unwrap().ok;
+    assert!(orders > 0 && buyers.len() as u64 >= orders + 2, "{orders}: {log}");
+    assert!(step.requests.iter().all(|it| it.name != "POST /install"), "{:?}", step.requests);
+    for words in
+        ["its own `mail` in `POST /users`, key in `POST /orders`", "not worked twice: `POST /install`"]
+    {
+        assert!(outcome.stderr.contains(words), "{}", outcome.stderr);
+    }
+
+    let usage = step.usage.unwrap();
+    assert!(
+        usage.machines.len() == 2
+            && usage.machines.iter().all(|it| it.memory_bytes > 1 << 20 && it.cores > 0.0),
+        "{usage:?}"
+    );
+    let hops = Vec::from_iter(usage.hops.iter().map(|it| (&*it.from, &*it.to, &*it.statements[0].shape)));
+    assert_eq!(hops, [("api", "bank", "POST /charges")]);
+    let callers = usage.requests.iter().filter(|it| !it.machines.is_empty());
+    assert_eq!(Vec::from_iter(callers.map(|it| &it.request)), ["POST /orders"]);
+    assert!(sandbox.read("load.html").contains("Where the time of each request goes"));
+}
+
+#[test]
+fn a_server_that_turns_users_away_sustains_no_higher_rate_and_has_no_bottleneck_of_its_own() {
+    let (sandbox, _) = load(3, &["--highest"]);
+    assert!(sandbox.report("load.json").load.unwrap().steps.iter().all(|it| !it.carried));
+    let found = breakdowns(&sandbox).into_iter().find_map(|it| it.bottleneck).unwrap();
+    // Other tests may keep the host busy.
+    assert!(
+        [Resource::Unknown, Resource::SharedCores, Resource::Generator].contains(&found.kind),
+        "{found:?}"
+    );
+}
