@@ -80,9 +80,7 @@ impl Collector for Figures {
             encoder.encode_descriptor(name, help, None, MetricType::Gauge)?.encode_gauge(value)?;
         }
         let buckets = |counts: [u64; RANGES]| Vec::from_iter(Self::ends().chain([f64::INFINITY]).zip(counts));
-        // The encoder writes a label as it is.
-        let label =
-            |name: &str| [(REQUEST, name.replace('\\', "\\\\").replace('"', "\\\"").replace('\n', "\\n"))];
+        let label = |name: &str| [(REQUEST, name.to_owned())];
         let mut family =
             encoder.encode_descriptor(REQUEST_FAILED.0, REQUEST_FAILED.1, None, MetricType::Counter)?;
         for (name, counts) in &self.requests {

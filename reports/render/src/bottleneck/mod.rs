@@ -20,8 +20,14 @@ pub fn name(LoadResults { load, breakdowns }: &mut LoadResults) {
     let observed = load.steps.iter().zip(&*breakdowns).enumerate();
     let observed = observed.filter_map(|(place, (step, more))| Some((place, step, more.usage.as_ref()?)));
     let by_rate = |one: &&LoadStep, other: &&LoadStep| one.target_rps.total_cmp(&other.target_rps);
+    let lowest = observed.clone().min_by(|one, other| by_rate(&one.1, &other.1));
     let calm = observed.clone().filter(|it| it.1.carried).min_by(|one, other| by_rate(&one.1, &other.1));
-    let mut above = Vec::from_iter(observed.clone().filter(|it| !it.1.carried && it.1.target_rps > knee));
+    // Requests that were sent a little late still show how long calls take without a queue.
+    let calm = calm.or(lowest.filter(|it| !is_valid(it.1) && it.1.ok == it.1.offered));
+    let is_above = |step: &LoadStep| {
+        !step.carried && step.target_rps > knee && calm.is_none_or(|it| step.target_rps > it.1.target_rps)
+    };
+    let mut above = Vec::from_iter(observed.clone().filter(|it| is_above(it.1)));
     above.sort_by(|one, other| by_rate(&one.1, &other.1));
     let at_the_knee = observed.filter(|it| it.1.carried && it.1.target_rps == knee).map(|it| it.2.idle_cores);
     let idle_at_the_knee = at_the_knee.reduce(f64::min);

@@ -253,12 +253,16 @@ impl Overload<'_> {
             );
         };
         let has_a_queue = has_a_queue(self.step, calm);
+        let own = || self.usage.hops.iter().filter(|it| it.from == *name);
+        // A request may keep a connection to its database, in silence, while it makes another call.
+        let silent =
+            |hop: &Hop| own().find(|it| it.is_a_store && it.connections == hop.most_held && !hop.is_a_store);
+        let in_use = |hop: &Hop| (hop.held + silent(hop).map_or(0.0, |it| it.held)).min(hop.most_held as f64);
         // A connection that waits for messages is held at any rate.
         let is_full = |it: &&Hop| {
-            it.held >= FULL_POOL * it.most_held.max(1) as f64
+            in_use(it) >= FULL_POOL * it.most_held.max(1) as f64
                 && self.when_calm(it).is_some_and(|calm| calm.held < 0.9 * it.held)
         };
-        let own = || self.usage.hops.iter().filter(|it| it.from == *name);
         let full = own()
             .filter(is_full)
             .max_by_key(|it| it.is_a_store)
@@ -271,9 +275,7 @@ impl Overload<'_> {
         let at_work = goodput(self.step) * calm.service.mean_us / 1e6;
         match full {
             Some(hop) if !has_unread || threads > hop.most_held + OTHER_THREADS => {
-                // A request may keep a connection to its database, in silence, while it makes another call.
-                let silent =
-                    own().find(|it| it.is_a_store && it.connections == hop.most_held && !hop.is_a_store);
+                let silent = silent(hop);
                 let (to, size) = (&silent.unwrap_or(hop).to, plural(hop.most_held, "connection"));
                 evidence.extend(silent.map(|_| format!("It has just as many connections to `{to}`.")));
                 found(

@@ -1,3 +1,5 @@
+//! The rules, on made-up figures of an application with a database and a bank.
+
 use super::*;
 use crate::model::LatencySummary;
 use crate::record::usage::{Calls, Hop, MachineUsage};
@@ -95,6 +97,27 @@ fn workers_leave_requests_unread_and_a_pool_has_more_threads_than_connections() 
         Resource::Pool,
         "api",
     );
+}
+
+#[test]
+fn a_pool_is_also_in_use_during_the_other_calls_of_its_requests() {
+    let with_connections = |connections| {
+        move |it: &mut Usage| {
+            (it.hops[0].connections, it.hops[0].held) = (connections, 1.0);
+            (it.hops[1].held, it.hops[1].most_held) = (2.4, 4);
+        }
+    };
+    assert_names(with_connections(4), Resource::Pool, "api");
+    assert_names(with_connections(10), Resource::Unknown, "");
+}
+
+#[test]
+fn an_invalid_step_serves_for_comparison_only_if_all_its_requests_have_succeeded() {
+    let mut all = results(&[&slow_statement]);
+    (all.load.steps[0].carried, all.load.steps[0].validity) = (false, Validity::Invalid("late".into()));
+    assert_eq!(named(all.clone()), Some((Resource::Lock, "db".into())));
+    all.load.steps[0].ok -= 1;
+    assert_eq!(named(all), Some((Resource::Unknown, String::new())));
 }
 
 #[test]

@@ -8,7 +8,6 @@ use parking_lot::Mutex;
 use seedstorm_load::Options;
 use seedstorm_plan::{Group, model::Property};
 use seedstorm_workloads::{Accounts, Client, Ending, Run, Users, Visit};
-use std::collections::VecDeque;
 use std::sync::atomic::{AtomicU64, Ordering::Relaxed};
 use std::sync::{Arc, OnceLock};
 
@@ -29,7 +28,7 @@ pub(super) struct BuiltIn {
     steps: usize,
     users: OnceLock<Users>,
     /// Those that wait for their next step, and how many have begun.
-    visits: Mutex<VecDeque<Visit>>,
+    visits: Mutex<Vec<Visit>>,
     begun: AtomicU64,
     /// A server that turns everybody away would sustain any rate, so a refusal is an error in a search for that.
     is_strict: bool,
@@ -53,14 +52,15 @@ impl BuiltIn {
         }
     }
 
-    /// One operation of the load. In a flow, that is the next step of the visit that has waited longest.
+    /// One operation of the load. In a flow, that is the next step of the visit that was answered last. In any other order,
+    /// the visits that began during a stall would go on in lockstep, and send one kind of request at a time.
     pub(super) async fn arrive(&self) -> Option<Done> {
         let Some((run, users)) = self.run.get().zip(self.users.get()) else { return self.act().await };
         self.traffic.lock().offer(self.history.now_ns(), self.pool.busy());
         let ((process, mut client), mut has_succeeded) = (self.pool.take(run), None);
         // The last steps of a visit may have conditions that do not hold.
         for may_go_on in [true, false] {
-            let waiting = may_go_on.then(|| self.visits.lock().pop_front()).flatten();
+            let waiting = may_go_on.then(|| self.visits.lock().pop()).flatten();
             let visit;
             (has_succeeded, visit) = client
                 .go_on(users, waiting.unwrap_or_else(|| users.begin(self.begun.fetch_add(1, Relaxed))))

@@ -170,14 +170,8 @@ pub(super) fn run(
     });
     save_history(real, cluster)?;
     let record = std::mem::take(&mut cluster.notes.lock().record);
-    let (mut results, conclusion) = match (loaded.transpose()?, played) {
-        (Some(results), Ok(conclusion)) => (results, conclusion),
-        (_, Err(Abort::NotInjected(reason))) => return Err(LoadError::Nodes(reason)),
-        (_, Err(Abort::Interrupted)) => {
-            return Err(LoadError::Nodes("interrupted before the load began".into()));
-        }
-        (None, Ok(_)) => return Err(why_it_did_not_begin(&real.system, &record)),
-    };
+    let (loaded, conclusion) = (loaded.transpose()?, played.map_err(why_it_was_aborted)?);
+    let mut results = loaded.ok_or_else(|| why_it_did_not_begin(&real.system, &record))?;
     cluster.notes.lock().remarks.iter().for_each(|remark| progress.note(remark));
     about_known(&real.system, &record).iter().for_each(|remark| progress.note(remark));
     let final_reads_ns = conclusion.final_reads_ns.filter(|_| load.workload.kind == Kind::Set);
@@ -186,6 +180,13 @@ pub(super) fn run(
     observer.iter().for_each(|it| results.breakdowns.iter_mut().for_each(|step| it.complete(step)));
     complete(&mut results.load, &hooks, real, &record);
     Ok(results)
+}
+
+fn why_it_was_aborted(abort: Abort) -> LoadError {
+    LoadError::Nodes(match abort {
+        Abort::NotInjected(reason) => reason,
+        Abort::Interrupted => "interrupted before the load began".into(),
+    })
 }
 
 fn why_it_did_not_begin(system: &System, record: &RunRecord) -> LoadError {

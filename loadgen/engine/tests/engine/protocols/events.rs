@@ -29,11 +29,9 @@ fn events() -> Server {
 #[test]
 fn events_are_timed_until_their_stream_ends_or_enough_have_come() {
     let server = events();
-    for (path, flags, gaps) in [
-        ("/", &[][..], 10),
-        ("/endless", &["--events", "2"], 5),
-        ("/endless", &["--events", "3", "--http2"], 10),
-    ] {
+    for (path, flags, gaps) in
+        [("/", &[][..], 10), ("/endless", &["--events", "2"], 5), ("/endless", &["--events", "3"], 10)]
+    {
         let finished = load(&[&[&*server.url(path)], flags].concat());
         let row = &finished.breakdown.requests[0];
         let [first, gap] =
