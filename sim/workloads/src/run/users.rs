@@ -174,6 +174,11 @@ fn is_like(reply: &Reply, usual: &Reply, tag: &str) -> bool {
     reply.failure.is_none() && (reply.status, place(reply)) == (usual.status, place(usual))
 }
 
+/// The server has failed, as opposed to refusing the request.
+fn is_a_server_error(reply: &Reply) -> bool {
+    reply.failure.is_some() && reply.status.is_none_or(|it| it >= 500)
+}
+
 #[doc(hidden)]
 impl Client {
     /// `None` if the step lacks a value, or its conditions do not hold.
@@ -214,22 +219,25 @@ impl Client {
         for (index, (usual, linked)) in self.visit_first(&mut first).await.into_iter().enumerate() {
             let step = &workload.flow[index];
             // Its conditions may hold in another visit.
-            let Some(usual) = usual else {
+            // A step at which the server fails stays too, so that the load counts its errors.
+            let Some(usual) = usual.filter(|it| !is_a_server_error(it)) else {
                 users.steps.push((index, Vec::new()));
                 continue;
             };
             let tries = if step.is_safe() { vec![Vec::new()] } else { candidates(&usual, &linked) };
-            let mut found = None;
+            let (mut found, mut has_failed) = (None, false);
             for more in tries.into_iter().filter(|_| usual.failure.is_none()) {
                 let (values, mut own) =
                     (users.values_in(&usual, &[&known[..], &more].concat()), walk.clone());
                 let reply = self.take(index, &mut own, users.edit(&values, number)).await;
+                has_failed |= reply.as_ref().is_some_and(is_a_server_error);
                 if reply.is_none_or(|it| is_like(&it, &usual, &tag(number))) {
                     (walk, found) = (own, Some((values, more)));
                     break;
                 }
             }
-            let Some((values, more)) = found else {
+            let as_it_is = || has_failed.then(|| (users.values_in(&usual, &known), Vec::new()));
+            let Some((values, more)) = found.or_else(as_it_is) else {
                 left_out.push(format!("`{}`", step.name));
                 for (name, value) in step.gives.iter().filter_map(|it| Some((*it, first.value(step, *it)?))) {
                     [&mut walk, &mut users.start]

@@ -19,7 +19,7 @@ class Handler(BaseHTTPRequestHandler):
         elif self.path == "/login":
             status = 200 if name in names and body["password"] == "sesame" else 401
         elif self.path == "/orders" and len(keys) >= int(sys.argv[1]):
-            status = 429
+            status = 429 if len(keys) > 1 else 500
         elif self.path == "/orders" and self.headers["key"] not in keys:
             keys.add(self.headers["key"])
             link = http.client.HTTPConnection("bank", 80)
@@ -88,6 +88,15 @@ fn each_visit_signs_up_with_a_name_and_orders_with_a_key_of_its_own() {
     let callers = usage.requests.iter().filter(|it| !it.machines.is_empty());
     assert_eq!(Vec::from_iter(callers.map(|it| &it.request)), ["POST /orders"]);
     assert!(sandbox.read("load.html").contains("Where the time of each request goes"));
+}
+
+#[test]
+fn a_step_at_which_the_server_fails_from_the_first_or_the_second_visit_on_stays_in_the_load() {
+    for most_orders in [0, 1] {
+        let step = breakdowns(&load(most_orders, &[]).0).remove(0);
+        let orders = step.requests.iter().find(|it| it.name == "POST /orders").expect("it is sent");
+        assert!(orders.ok == 0 && !orders.errors.is_empty(), "{orders:?}");
+    }
 }
 
 #[test]
