@@ -20,6 +20,7 @@ mod console;
 mod guest;
 mod load;
 mod machines;
+mod of_4f6a6bd2;
 mod of_5ffa3115;
 mod of_6911aa84;
 mod plan;

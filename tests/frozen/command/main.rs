@@ -5,6 +5,7 @@
 
 mod cases;
 mod flags;
+mod of_4f6a6bd2;
 mod of_5ffa3115;
 mod of_6911aa84;
 mod reports;
