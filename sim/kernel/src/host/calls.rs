@@ -53,7 +53,9 @@ impl Call {
                 Answer::Done => Some(success),
                 Answer::TimedOut => Some(-i64::from(ETIMEDOUT)),
                 // Nobody expects it to return.
-                Answer::Refused if self.number == SYS_exit_group => Some(raw(SYS_exit_group, [101, 0, 0, 0, 0, 0])),
+                Answer::Refused if self.number == SYS_exit_group => {
+                    Some(raw(SYS_exit_group, [101, 0, 0, 0, 0, 0]))
+                }
                 Answer::Refused => Some(-i64::from(EPERM)),
                 Answer::Real if matches!(self.number, SYS_clone | SYS_clone3 | SYS_fork | SYS_vfork) => None,
                 Answer::Real => Some(self.perform()),
@@ -76,28 +78,38 @@ impl Call {
                 SYS_futex => self.futex(),
                 SYS_nanosleep => Ok((Request::Sleep(Deadline::After(span(first).unwrap_or_default())), 0)),
                 SYS_clock_nanosleep => {
-                    let (time, is_absolute) = (span(third).unwrap_or_default(), second as c_int == TIMER_ABSTIME);
-                    let clock = if first as clockid_t == CLOCK_REALTIME { Clock::Wall } else { Clock::Monotonic };
-                    Ok((Request::Sleep(if is_absolute { Deadline::At(clock, time) } else { Deadline::After(time) }), 0))
+                    let (time, is_absolute) =
+                        (span(third).unwrap_or_default(), second as c_int == TIMER_ABSTIME);
+                    let clock =
+                        if first as clockid_t == CLOCK_REALTIME { Clock::Wall } else { Clock::Monotonic };
+                    Ok((
+                        Request::Sleep(if is_absolute {
+                            Deadline::At(clock, time)
+                        } else {
+                            Deadline::After(time)
+                        }),
+                        0,
+                    ))
                 }
                 SYS_getrandom if first == 0 || second == 0 => Err(self.perform()),
-                SYS_getrandom => {
-                    Ok((Request::Random(std::slice::from_raw_parts_mut(first as *mut u8, second)), second as i64))
-                }
+                SYS_getrandom => Ok((
+                    Request::Random(std::slice::from_raw_parts_mut(first as *mut u8, second)),
+                    second as i64,
+                )),
                 SYS_open => self.looking_at(first, second as c_int & O_ACCMODE == O_RDONLY),
                 SYS_openat => self.looking_at(second, third as c_int & O_ACCMODE == O_RDONLY),
                 SYS_readlink => self.following(first),
- SYS_readlinkat => self.following(second),
- SYS_stat | SYS_lstat | SYS_access => self.looking_at(first, true),
-                SYS_newfstatat | SYS_statx | SYS_faccessat | SYS_faccessat2 => {
-                    self.looking_at(second, true)
-                }
+                SYS_readlinkat => self.following(second),
+                SYS_stat | SYS_lstat | SYS_access => self.looking_at(first, true),
+                SYS_newfstatat | SYS_statx | SYS_faccessat | SYS_faccessat2 => self.looking_at(second, true),
                 SYS_read | SYS_readv if first == 0 => real(Reach::Input),
-                SYS_clone | SYS_clone3 | SYS_fork | SYS_vfork | SYS_execve | SYS_execveat | SYS_pipe | SYS_pipe2
-                | SYS_wait4 | SYS_waitid | SYS_kill => real(Reach::Processes),
+                SYS_clone | SYS_clone3 | SYS_fork | SYS_vfork | SYS_execve | SYS_execveat | SYS_pipe
+                | SYS_pipe2 | SYS_wait4 | SYS_waitid | SYS_kill => real(Reach::Processes),
                 // std's `Command` reports a failed `exec` through such a pair.
                 SYS_socketpair if second as c_int & 0xF == SOCK_SEQPACKET => real(Reach::Processes),
-                SYS_epoll_create1 | SYS_epoll_ctl | SYS_epoll_wait | SYS_epoll_pwait | SYS_eventfd2 | SYS_timerfd_create | SYS_poll | SYS_ppoll | SYS_select | SYS_pselect6 | SYS_io_uring_setup => real(Reach::Events),
+                SYS_epoll_create1 | SYS_epoll_ctl | SYS_epoll_wait | SYS_epoll_pwait | SYS_eventfd2
+                | SYS_timerfd_create | SYS_poll | SYS_ppoll | SYS_select | SYS_pselect6
+                | SYS_io_uring_setup => real(Reach::Events),
                 SYS_exit_group => real(Reach::Exit),
                 number if stays_within(number) => Err(self.perform()),
                 number if is_about_files(number) => real(Reach::Files),
@@ -184,10 +196,19 @@ fn was_held_elsewhere(futex: Futex, is_glibcs: bool) -> bool {
 fn place_of(path: &[u8]) -> Place {
     // Beside Linux's own: where chrono looks for the time zone, and aws-lc for snapshots of a virtual machine.
     const DESCRIPTIONS: [&[u8]; 10] = [
-        b"/proc/", b"/sys/", b"/etc/localtime", b"/etc/timezone", b"/etc/config/system", b"/etc/zoneinfo",
-        b"/share/zoneinfo", b"/usr/share/zoneinfo", b"/usr/share/lib/zoneinfo", b"/dev/sysgenid",
+        b"/proc/",
+        b"/sys/",
+        b"/etc/localtime",
+        b"/etc/timezone",
+        b"/etc/config/system",
+        b"/etc/zoneinfo",
+        b"/share/zoneinfo",
+        b"/usr/share/zoneinfo",
+        b"/usr/share/lib/zoneinfo",
+        b"/dev/sysgenid",
     ];
-    const CODE: [&[u8]; 5] = [b"/proc/self/exe", b"/proc/self/maps", b"/usr/lib/debug", b"/etc/ld.so.", b"/dev/null"];
+    const CODE: [&[u8]; 5] =
+        [b"/proc/self/exe", b"/proc/self/maps", b"/usr/lib/debug", b"/etc/ld.so.", b"/dev/null"];
     let begins = |prefixes: &[&[u8]]| prefixes.iter().any(|prefix| path.starts_with(prefix));
     let is_object = [&b".so"[..], b".dwp", b".dwo", b".debug"].iter().any(|suffix| path.ends_with(suffix))
         || path.windows(4).any(|part| part == b".so.");
@@ -253,7 +274,10 @@ fn is_about_sockets(number: i64) -> bool {
 unsafe fn span(pointer: usize) -> Option<Duration> {
     // SAFETY: as the caller's.
     let time = unsafe { (pointer as *const timespec).as_ref() }?;
-    Some(Duration::new(u64::try_from(time.tv_sec).unwrap_or(0), u32::try_from(time.tv_nsec).unwrap_or(0) % 1_000_000_000))
+    Some(Duration::new(
+        u64::try_from(time.tv_sec).unwrap_or(0),
+        u32::try_from(time.tv_nsec).unwrap_or(0) % 1_000_000_000,
+    ))
 }
 
 /// Makes a system call. An error is its negated number, as Linux returns it.

@@ -83,15 +83,19 @@ unsafe extern "C" fn on_fault(signal: c_int, info: *mut libc::siginfo_t, context
     // SAFETY: Linux passes valid pointers. A protection fault comes from an instruction that could be fetched, and no
     // byte beyond that is read. The former handler has the signature that its flags say.
     unsafe {
-        let code = (*context.cast::<libc::ucontext_t>()).uc_mcontext.gregs[libc::REG_RIP as usize] as *const u8;
+        let code =
+            (*context.cast::<libc::ucontext_t>()).uc_mcontext.gregs[libc::REG_RIP as usize] as *const u8;
         let is = |opcode: &[u8]| opcode.iter().enumerate().all(|(index, byte)| *code.add(index) == *byte);
-        let reads_counter = (*info).si_code == libc::SI_KERNEL && (is(&[0x0f, 0x31]) || is(&[0x0f, 0x01, 0xf9]));
+        let reads_counter =
+            (*info).si_code == libc::SI_KERNEL && (is(&[0x0f, 0x31]) || is(&[0x0f, 0x01, 0xf9]));
         // The instruction runs again on return.
         if reads_counter && set_mode(libc::PR_TSC_ENABLE) {
             return;
         }
         match FORMER.get().and_then(Option::as_ref) {
-            Some(former) if former.sa_flags & libc::SA_SIGINFO != 0 && former.sa_sigaction > libc::SIG_IGN => {
+            Some(former)
+                if former.sa_flags & libc::SA_SIGINFO != 0 && former.sa_sigaction > libc::SIG_IGN =>
+            {
                 std::mem::transmute::<usize, Handler>(former.sa_sigaction)(signal, info, context);
             }
             former => _ = swap_action(Some(former.unwrap_or(&std::mem::zeroed()))),

@@ -8,8 +8,8 @@
 use super::{Clock, Substitutes};
 use libc::{c_int, c_void, clockid_t, pthread_attr_t, time_t, timespec, timeval};
 use std::ffi::CStr;
-use std::sync::{Mutex, OnceLock, PoisonError};
 use std::sync::atomic::{AtomicPtr, Ordering};
+use std::sync::{Mutex, OnceLock, PoisonError};
 
 const PAGE_BYTES: usize = 4096;
 

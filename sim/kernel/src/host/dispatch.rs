@@ -4,8 +4,8 @@
 //! or inline assembly made it. Switching costs one store, so it is done at every turn of a task.
 #![allow(unsafe_code, reason = "a signal handler that edits registers")]
 
-use super::calls::Call;
 use super::Answerer;
+use super::calls::Call;
 use std::cell::Cell;
 use std::ffi::{c_int, c_void};
 use std::io;
@@ -65,9 +65,11 @@ impl Dispatch {
 
 /// Tells Linux of this thread's selector, which it forgets in a forked child.
 pub(crate) fn renew() -> io::Result<()> {
-    let (restorer, selector) = (HANDLER.get().map_or(0, |(_, restorer)| *restorer), INTERCEPTS.with(Cell::as_ptr));
+    let (restorer, selector) =
+        (HANDLER.get().map_or(0, |(_, restorer)| *restorer), INTERCEPTS.with(Cell::as_ptr));
     // SAFETY: the selector is this thread's own, and lives as long as the thread.
-    let status = unsafe { libc::prctl(PR_SET_SYSCALL_USER_DISPATCH, 1usize, restorer, RESTORER_BYTES, selector) };
+    let status =
+        unsafe { libc::prctl(PR_SET_SYSCALL_USER_DISPATCH, 1usize, restorer, RESTORER_BYTES, selector) };
     if status == 0 { Ok(()) } else { Err(io::Error::last_os_error()) }
 }
 
@@ -108,7 +110,8 @@ unsafe extern "C" fn on_sigsys(_: c_int, info: *mut libc::siginfo_t, context: *m
         };
         let errno = *libc::__errno_location();
         let registers = &mut (*context.cast::<libc::ucontext_t>()).uc_mcontext.gregs;
-        let arguments = [libc::REG_RDI, libc::REG_RSI, libc::REG_RDX, libc::REG_R10, libc::REG_R8, libc::REG_R9];
+        let arguments =
+            [libc::REG_RDI, libc::REG_RSI, libc::REG_RDX, libc::REG_R10, libc::REG_R8, libc::REG_R9];
         let call = Call {
             number: registers[libc::REG_RAX as usize],
             arguments: arguments.map(|register| registers[register as usize] as usize),

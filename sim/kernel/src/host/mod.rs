@@ -14,32 +14,28 @@
 //!
 //! All but `fork` and `stack` need x86-64 Linux with glibc. Elsewhere `portable` stands in, and nothing is intercepted.
 
+#[cfg(intercepts)]
+mod calls;
+#[cfg(intercepts)]
+pub(crate) mod counter;
+#[cfg(intercepts)]
+pub(crate) mod detour;
+#[cfg(intercepts)]
+pub(crate) mod dispatch;
 #[cfg(target_os = "linux")]
 pub(crate) mod fork;
+#[cfg(intercepts)]
+pub(crate) mod interrupt;
+#[cfg(any(not(intercepts), clippy))]
+#[cfg_attr(intercepts, allow(dead_code, reason = "here it is only linted"))]
+mod portable;
 pub(crate) mod stack;
+#[cfg(intercepts)]
+pub(crate) mod unwind;
 
+#[cfg(not(intercepts))]
+pub(crate) use portable::{counter, detour, dispatch, interrupt, unwind};
 use std::time::Duration;
-
-macro_rules! by_target {
-    (if $target:meta { $($supported:item)* } else { $($other:item)* }) => {
-        $(#[cfg($target)] $supported)*
-        $(#[cfg(not($target))] $other)*
-    };
-}
-
-by_target! {
-    if all(target_os = "linux", target_arch = "x86_64", target_env = "gnu", not(target_feature = "crt-static")) {
-        mod calls;
-        pub(crate) mod counter;
-        pub(crate) mod detour;
-        pub(crate) mod dispatch;
-        pub(crate) mod interrupt;
-        pub(crate) mod unwind;
-    } else {
-        mod portable;
-        pub(crate) use portable::{counter, detour, dispatch, interrupt, unwind};
-    }
-}
 
 /// Which of a machine's two clocks.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

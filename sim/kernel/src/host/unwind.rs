@@ -33,7 +33,8 @@ pub(crate) fn contain(mut code: &mut dyn FnMut()) -> std::thread::Result<()> {
     let mut mark = Mark::default();
     let outer = (MARK.replace(&raw mut mark), FIRST.replace(null_mut()), std::thread::panicking());
     // SAFETY: `mark` and `code` outlive the call.
-    let result = catch_unwind(AssertUnwindSafe(|| unsafe { marked((&raw mut code).cast(), call, MARK.get()) }));
+    let result =
+        catch_unwind(AssertUnwindSafe(|| unsafe { marked((&raw mut code).cast(), call, MARK.get()) }));
     MARK.set(outer.0);
     let first = FIRST.replace(outer.1);
     if std::thread::panicking() && !outer.2 && !first.is_null() {

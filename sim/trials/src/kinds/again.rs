@@ -28,11 +28,19 @@ pub(super) const KIND: Kind = Kind {
 /// The last statement of each transaction, first those at which a request holds most. Each server has one before any has two.
 /// True if some are left out.
 fn aims(rehearsal: &Rehearsal, step: usize) -> (Vec<(usize, Fault)>, bool) {
-    let (events, mut transactions, mut shapes) = (&rehearsal.parts[step].own, BTreeSet::new(), BTreeSet::new());
+    let (events, mut transactions, mut shapes) =
+        (&rehearsal.parts[step].own, BTreeSet::new(), BTreeSet::new());
     let key = |it: &Event| (it.connection, it.statement.transaction);
-    let mut all = Vec::from_iter(rehearsal.calls(step).rev().filter(|it| transactions.insert(key(it.1)) && shapes.insert(it.1.shape())));
+    let mut all = Vec::from_iter(
+        rehearsal
+            .calls(step)
+            .rev()
+            .filter(|it| transactions.insert(key(it.1)) && shapes.insert(it.1.shape())),
+    );
     let is_alone = |event: &Event| events.iter().filter(|it| key(it) == key(event)).count() == 1;
-    all.sort_by_key(|(place, it)| (!is_in_another_transaction(events, *place), is_alone(it), it.statement.writes.is_empty()));
+    all.sort_by_key(|(place, it)| {
+        (!is_in_another_transaction(events, *place), is_alone(it), it.statement.writes.is_empty())
+    });
     let mut servers = BTreeSet::new();
     let (first, later): (Vec<_>, Vec<_>) = all.into_iter().partition(|it| servers.insert(&it.1.peer));
     let commit = events.iter().rposition(|it| it.statement.commits && !is_alone(it) && !it.is_external);
@@ -49,10 +57,16 @@ fn scenes(judge: &mut Judge<'_>, spec: &TrialSpec) -> Asked<Vec<Aimed>> {
     for Aimed { at, scene, is_likely } in judge.strains(spec, Fault::Outage)? {
         let step = scene.requests[0].step;
         let (aims, has_more) = aims(rehearsal, step);
-        judge.memory.omissions.extend(has_more.then(|| format!("outages were repeated at only {MOST_AIMS} of the calls of a request")));
+        judge.memory.omissions.extend(
+            has_more.then(|| format!("outages were repeated at only {MOST_AIMS} of the calls of a request")),
+        );
         for (rank, (place, fault)) in aims.into_iter().enumerate() {
             let aim = Aim::at(&rehearsal.parts[step].own, place);
-            let at = format!("{at}: {}{}", if fault == Fault::LostReply { "no reply to " } else { "" }, aim.words());
+            let at = format!(
+                "{at}: {}{}",
+                if fault == Fault::LostReply { "no reply to " } else { "" },
+                aim.words()
+            );
             let scene = Scene { aim: Some(aim), fault: Some(fault), ..scene.clone() };
             all.push(Aimed { at, scene, is_likely: is_likely && rank < MOST_LIKELY });
         }
@@ -62,7 +76,9 @@ fn scenes(judge: &mut Judge<'_>, spec: &TrialSpec) -> Asked<Vec<Aimed>> {
 
 pub(super) fn judge(judge: &mut Judge<'_>, scene: &Scene) -> Asked<Vec<Alarm>> {
     let (seen, name, machines) = (judge.see(scene)?, judge.name_of(scene), &judge.setting.machines);
-    let Some(Peer::Server(server, _)) = seen.caught.map(|it| &seen.events[it].peer) else { return Ok(Vec::new()) };
+    let Some(Peer::Server(server, _)) = seen.caught.map(|it| &seen.events[it].peer) else {
+        return Ok(Vec::new());
+    };
     let hits = seen.service.hits;
     let faults = match (scene.fault, hits) {
         (Some(Fault::LostReply), 1) => "a lost reply from".to_owned(),
@@ -80,12 +96,15 @@ pub(super) fn judge(judge: &mut Judge<'_>, scene: &Scene) -> Asked<Vec<Alarm>> {
     let least = FEWEST.max(hits.saturating_sub(WARM) as u64 * 2 / 3);
     for (key, _) in seen.service.growth.iter().filter(|it| it.1 >= least) {
         // After a long rest, and beside the same requests without the fault.
-        let growth = |scene: &Scene| Ok(judge.see(scene)?.service.growth.iter().find(|it| it.0 == *key).map_or(0, |it| it.1));
+        let growth = |scene: &Scene| {
+            Ok(judge.see(scene)?.service.growth.iter().find(|it| it.0 == *key).map_or(0, |it| it.1))
+        };
         let rested = scene.at(Depth::Shown);
         let lost = growth(&rested)?.saturating_sub(growth(&rested.spared())?);
         if lost >= least {
             let (machine, what) = (&machines[key.0], &key.1);
-            let sentence = format!("after {occasion}, `{machine}` keeps {lost} more {what}, about one for each");
+            let sentence =
+                format!("after {occasion}, `{machine}` keeps {lost} more {what}, about one for each");
             return Ok(vec![Alarm::degraded(scene, "leak", &format!("{what} in {name}"), sentence)]);
         }
     }

@@ -2,12 +2,12 @@
 //! refused.
 
 use super::{Kind, USUAL, once, race};
-use seedstorm_load::walk::fields;
 use crate::judge::{Asked, Judge};
 use crate::rehearsal::Touch;
 use crate::scene::{Order, Request};
 use crate::setting::Prelude;
 use crate::state::{Place, another};
+use seedstorm_load::walk::fields;
 use seedstorm_template::secrets::is_secret;
 use std::collections::BTreeSet;
 
@@ -56,7 +56,8 @@ impl Series {
     /// How many succeed before one is refused. It is `count` if none is, and `None` if one fails in another way.
     fn successes(&self, judge: &Judge<'_>, count: usize) -> Asked<Option<usize>> {
         let depth = judge.memory.depth;
-        let (usual, seen) = (judge.reference(&[self.own.step.into()], depth)?, judge.reference(&self.first(count), depth)?);
+        let (usual, seen) =
+            (judge.reference(&[self.own.step.into()], depth)?, judge.reference(&self.first(count), depth)?);
         Ok(match seen.answers.iter().position(|it| !it.is_like(&usual.answers[0])) {
             Some(place) => seen.answers[place].is_a_refusal_after(&usual.answers[0]).then_some(place),
             None => Some(count),
@@ -67,7 +68,8 @@ impl Series {
     fn before_the_last(&self, successes: usize, raised: &str) -> Prelude {
         let times = if successes > 2 { format!("{} times", successes - 1) } else { "once".to_owned() };
         let earlier = (successes > 1).then(|| format!("it had succeeded {times} before"));
-        let clauses = Vec::from_iter(Some(raised.to_owned()).filter(|it| !it.is_empty()).into_iter().chain(earlier));
+        let clauses =
+            Vec::from_iter(Some(raised.to_owned()).filter(|it| !it.is_empty()).into_iter().chain(earlier));
         Prelude {
             requests: self.first(successes - 1),
             pair: Some([self.nth(successes - 1), self.nth(successes)]),
@@ -77,7 +79,8 @@ impl Series {
     }
 
     fn repeated(&self, judge: &Judge<'_>, raised: &str) -> Asked<Option<Prelude>> {
-        let successes = self.successes(judge, MOST_REPETITIONS + 1)?.filter(|it| (2..=MOST_REPETITIONS).contains(it));
+        let successes =
+            self.successes(judge, MOST_REPETITIONS + 1)?.filter(|it| (2..=MOST_REPETITIONS).contains(it));
         Ok(successes.map(|it| self.before_the_last(it, raised)))
     }
 }
@@ -86,13 +89,16 @@ fn prelude(judge: &mut Judge<'_>) -> Asked<Option<Prelude>> {
     let (rehearsal, own) = (judge.rehearsal(), judge.setting.own());
     // The lists inside a row have places of their own, and the first request may be the only one to make the row.
     let tables = |first| {
-        let table = |(_, place): Place| place.split_once(": ").map_or(place.clone(), |it| it.1.split(' ').take(1).collect());
+        let table = |(_, place): Place| {
+            place.split_once(": ").map_or(place.clone(), |it| it.1.split(' ').take(1).collect())
+        };
         Ok(BTreeSet::from_iter(judge.places_changed(first, &own)?.into_iter().map(table)))
     };
     let undone = &tables(None)? - &tables(Some(&own))?;
     let gets_rows = |table: &String| {
         let mut changes = rehearsal.data_changes(&rehearsal.parts[own.step]);
-        !rehearsal.is_all_stored(own.step) || changes.any(|(asset, touch)| *touch == Touch::Added && asset.name() == table)
+        !rehearsal.is_all_stored(own.step)
+            || changes.any(|(asset, touch)| *touch == Touch::Added && asset.name() == table)
     };
     // An edit that changes nothing the second time uses nothing up.
     let fresh = if undone.iter().any(gets_rows) { judge.fresh(&own)? } else { None };
@@ -111,7 +117,8 @@ fn with_a_higher_amount(judge: &Judge<'_>, series: &Series) -> Asked<Option<Prel
     let usual = judge.reference(std::slice::from_ref(&series.own), judge.memory.depth)?.answers[0].clone();
     let (body, all) = (&usual.sent[1], fields(&usual.sent[1]));
     let numbers = all.iter().filter(|it| !usual.linked.contains(&it.value) && !is_secret(&it.name));
-    let numbers = numbers.filter_map(|it| Some((it, u64::from(it.value.parse::<u32>().ok().filter(|it| *it > 0)?))));
+    let numbers =
+        numbers.filter_map(|it| Some((it, u64::from(it.value.parse::<u32>().ok().filter(|it| *it > 0)?))));
     for (field, first) in numbers.take(MOST_NUMBERS) {
         let with = |amount| Series {
             own: Request { body: Some(field.with_number(body, amount)), ..series.own.clone() },
@@ -143,7 +150,9 @@ mod tests {
     fn no_two_repetitions_have_the_same_fresh_value() {
         let replacements = vec![("key: fe-1\r".to_owned(), "key: ae-1\r".to_owned())];
         let series = Series { own: 0.into(), fresh: Some(Request { replacements, ..0.into() }) };
-        let all = BTreeSet::from_iter(series.first(MOST_REPETITIONS + 1).into_iter().flat_map(|it| it.replacements));
+        let all = BTreeSet::from_iter(
+            series.first(MOST_REPETITIONS + 1).into_iter().flat_map(|it| it.replacements),
+        );
         assert_eq!(all.len(), MOST_REPETITIONS);
         assert!(all.iter().all(|(old, new)| old != new && new.starts_with("key: ") && new.ends_with("-1\r")));
     }

@@ -36,17 +36,22 @@ fn scenes(judge: &mut Judge<'_>, spec: &TrialSpec) -> Asked<Vec<Aimed>> {
     let (tail, mut all) = (judge.tail()?, Vec::new());
     let (events, holds) = (&tail.seen.events, tail.places_for(Fault::Overlap));
     if tail.callbacks().count() > MOST_CALLBACKS {
-        judge.memory.omissions.insert(format!("only the first {MOST_CALLBACKS} callbacks of a step were tried"));
+        judge
+            .memory
+            .omissions
+            .insert(format!("only the first {MOST_CALLBACKS} callbacks of a step were tried"));
     }
     for place in tail.callbacks().take(MOST_CALLBACKS) {
         let handler = holds.iter().copied().filter(|it| *it > place).take(2);
         // To hold what follows a call is to hold its reply.
         let call = events[..place].iter().rposition(|it| it.is_external && it.act == Act::Send);
         let next = call.and_then(|call| {
-            (call + 1..place).find(|it| events[*it].actor == events[call].actor && events[*it].statement.does_work)
+            (call + 1..place)
+                .find(|it| events[*it].actor == events[call].actor && events[*it].statement.does_work)
         });
         let faults = [Fault::LostReply, Fault::Repeat, Fault::Stall].map(|it| (it, place)).into_iter();
-        let faults = faults.chain(handler.map(|it| (Fault::Overlap, it))).chain(next.map(|it| (Fault::Delay, it)));
+        let faults =
+            faults.chain(handler.map(|it| (Fault::Overlap, it))).chain(next.map(|it| (Fault::Delay, it)));
         all.extend(faults.filter_map(|(fault, place)| tail.aimed(own.clone(), fault, place)));
     }
     Ok(all)
@@ -55,7 +60,8 @@ fn scenes(judge: &mut Judge<'_>, spec: &TrialSpec) -> Asked<Vec<Aimed>> {
 fn of_a_step(judge: &mut Judge<'_>, spec: &TrialSpec) -> Asked<Vec<Aimed>> {
     let own = judge.setting.own();
     let again = Request { is_a_repetition: true, is_rival: judge.setting.has_several_targets, ..own.clone() };
-    let requests = [own.clone()].into_iter().chain(spec.other.map(Request::from)).chain([again.clone()]).collect();
+    let requests =
+        [own.clone()].into_iter().chain(spec.other.map(Request::from)).chain([again.clone()]).collect();
     let scene = Scene { requests, fault: Some(Fault::Repeat), ..Scene::default() };
     let mut all = vec![Aimed { at: "once more".into(), scene, is_likely: true }];
     if spec.other.is_none() {
@@ -72,11 +78,15 @@ pub(super) fn judge(judge: &mut Judge<'_>, scene: &Scene) -> Asked<Vec<Alarm>> {
     let Some(caught) = seen.caught.filter(|_| alarm.flaw.fails()) else { return Ok(vec![alarm]) };
     // A server that is away for a worker is away for the handler of a later callback too.
     let is_a_callback = |it: &&Event| it.act == Act::Callback;
-    let next = seen.events[caught..].iter().find(is_a_callback).filter(|_| scene.fault == Some(Fault::Outage));
-    let Some(callback) = next.or(seen.events[..=caught].iter().rfind(is_a_callback)) else { return Ok(vec![alarm]) };
+    let next =
+        seen.events[caught..].iter().find(is_a_callback).filter(|_| scene.fault == Some(Fault::Outage));
+    let Some(callback) = next.or(seen.events[..=caught].iter().rfind(is_a_callback)) else {
+        return Ok(vec![alarm]);
+    };
     let is_doubled = matches!(scene.fault, Some(Fault::Repeat | Fault::Overlap));
     let is_broken_off = matches!(scene.fault, Some(Fault::Kill | Fault::Outage | Fault::Stall))
-        && (next.is_some() || !is_a_worker(seen.events[caught].actor, &seen.events, &judge.rehearsal().fronts))
+        && (next.is_some()
+            || !is_a_worker(seen.events[caught].actor, &seen.events, &judge.rehearsal().fronts))
         && scene.requests.len() == 1;
     if !is_doubled && !is_broken_off || is_repeated(judge, callback)? {
         return Ok(vec![alarm]);
@@ -84,7 +94,9 @@ pub(super) fn judge(judge: &mut Judge<'_>, scene: &Scene) -> Asked<Vec<Alarm>> {
         return Ok(vec![Alarm { flaw: Flaw::OnlyIfRepeated, ..alarm }]);
     }
     let name = judge.rehearsal().name(judge.setting.step);
-    judge.memory.omissions.insert(format!("`{name}` is unchecked where its callback fails, since the mock does not send that again"));
+    judge.memory.omissions.insert(format!(
+        "`{name}` is unchecked where its callback fails, since the mock does not send that again"
+    ));
     Ok(Vec::new())
 }
 

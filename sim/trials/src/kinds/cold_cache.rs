@@ -9,10 +9,20 @@ use crate::setting::Prelude;
 pub(super) const KIND: Kind = Kind {
     title: "cold cache",
     lack: "no read fills a cache with the step's data",
-    turns: |step| step.caching.iter().zip(1..).filter(|_| !step.is_login).map(|(read, round)| (round, Some(read))).collect(),
+    turns: |step| {
+        step.caching
+            .iter()
+            .zip(1..)
+            .filter(|_| !step.is_login)
+            .map(|(read, round)| (round, Some(read)))
+            .collect()
+    },
     prelude: Some(prelude),
     scenes: |judge, spec| {
-        let read = Request { is_rival: judge.setting.has_several_targets, ..spec.other.unwrap_or(judge.setting.step).into() };
+        let read = Request {
+            is_rival: judge.setting.has_several_targets,
+            ..spec.other.unwrap_or(judge.setting.step).into()
+        };
         race::between(judge, spec, [judge.setting.own(), read])
     },
     judge: race::judge,

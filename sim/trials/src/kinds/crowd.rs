@@ -32,13 +32,19 @@ fn standstill_ns(judge: &Judge<'_>, seen: &Observation) -> u64 {
 }
 
 fn failed(seen: &Observation) -> Vec<&Answer> {
-    seen.service.copies.iter().filter(|it| !it.is_served() || !it.is_taken_on() && it.took_ns() >= STANDSTILL_NS).collect()
+    seen.service
+        .copies
+        .iter()
+        .filter(|it| !it.is_served() || !it.is_taken_on() && it.took_ns() >= STANDSTILL_NS)
+        .collect()
 }
 
 /// The shape that the crowd sends far more often than the same requests do in turn, with both counts.
 fn stampede<'o>(seen: &'o Observation, calm: &Observation) -> Option<(&'o str, [usize; 2])> {
     let count = |events: &[Event], shape: &str| events.iter().filter(|it| it.shape() == shape).count();
-    let shapes = BTreeSet::from_iter(seen.events.iter().filter(|it| it.act == Act::Send && it.statement.does_work).map(Event::shape));
+    let shapes = BTreeSet::from_iter(
+        seen.events.iter().filter(|it| it.act == Act::Send && it.statement.does_work).map(Event::shape),
+    );
     let counted = shapes.into_iter().map(|it| (it, [seen, calm].map(|own| count(&own.events, it))));
     counted.filter(|(_, [now, usual])| *usual > 0 && *now >= STAMPEDE * usual).max_by_key(|it| it.1[0])
 }
@@ -51,24 +57,35 @@ fn judge(judge: &mut Judge<'_>, scene: &Scene) -> Asked<Vec<Alarm>> {
     }
     let failures = failed(&seen);
     let Some(first) = failures.iter().min_by_key(|it| matches!(it.status, Some(429 | 503))) else {
-        let held = seen.events.iter().filter(|it| it.at_ns < seen.released_ns && judge.rehearsal().is_sql(&it.peer));
-        let has_no_pool = BTreeSet::from_iter(held.map(|it| it.connection)).len() >= copies && copies < MANY_COPIES;
-        return if has_no_pool { self::judge(judge, &Scene { copies: MANY_COPIES, ..scene.clone() }) } else { Ok(Vec::new()) };
+        let held =
+            seen.events.iter().filter(|it| it.at_ns < seen.released_ns && judge.rehearsal().is_sql(&it.peer));
+        let has_no_pool =
+            BTreeSet::from_iter(held.map(|it| it.connection)).len() >= copies && copies < MANY_COPIES;
+        return if has_no_pool {
+            self::judge(judge, &Scene { copies: MANY_COPIES, ..scene.clone() })
+        } else {
+            Ok(Vec::new())
+        };
     };
     let calm = judge.see(&scene.spared())?;
     if !failed(&calm).is_empty() {
         return Ok(Vec::new());
     }
-    let (still_ns, effect) = (standstill_ns(judge, &seen), format!("{} of them get {}", failures.len(), first.gist()));
+    let (still_ns, effect) =
+        (standstill_ns(judge, &seen), format!("{} of them get {}", failures.len(), first.gist()));
     let (checker, words) = match stampede(&seen, &calm) {
-        Some((shape, [now, usual])) => {
-            ("stampede", format!("send `{shape}` {now} times, where one after the other sends it {usual}, and {effect}"))
-        }
-        None if still_ns >= STANDSTILL_NS + 2 * standstill_ns(judge, &calm) => {
-            ("starvation", format!("starve each other: nothing moves for {}, and {effect}", seconds(still_ns)))
-        }
+        Some((shape, [now, usual])) => (
+            "stampede",
+            format!("send `{shape}` {now} times, where one after the other sends it {usual}, and {effect}"),
+        ),
+        None if still_ns >= STANDSTILL_NS + 2 * standstill_ns(judge, &calm) => (
+            "starvation",
+            format!("starve each other: nothing moves for {}, and {effect}", seconds(still_ns)),
+        ),
         // To shed load is right, and what two requests do to each other is a race.
-        None if matches!(first.status, Some(429 | 503)) || !failed(&*judge.see(&Scene { copies: 2, ..scene.clone() })?).is_empty() => {
+        None if matches!(first.status, Some(429 | 503))
+            || !failed(&*judge.see(&Scene { copies: 2, ..scene.clone() })?).is_empty() =>
+        {
             return Ok(Vec::new());
         }
         None => ("overwhelmed", format!("are neither queued nor shed, and {effect}")),

@@ -22,10 +22,16 @@ pub(super) const KIND: Kind = Kind {
 /// Each has the step with an edge value, and then as it is.
 fn scenes(judge: &mut Judge<'_>, spec: &TrialSpec) -> Asked<Vec<Aimed>> {
     let own = Request::from(judge.setting.step);
-    let mut all = variants(&judge.reference(std::slice::from_ref(&own), judge.memory.depth)?.answers[0].sent[1]);
+    let mut all =
+        variants(&judge.reference(std::slice::from_ref(&own), judge.memory.depth)?.answers[0].sent[1]);
     all.truncate(judge.most(spec, all.len()));
-    let scene = |body| Scene::reference(&[Request { body: Some(body), ..own.clone() }, own.clone()], Depth::Shown);
-    Ok(all.into_iter().enumerate().map(|(place, (at, body))| Aimed { at, scene: scene(body), is_likely: place == 0 }).collect())
+    let scene =
+        |body| Scene::reference(&[Request { body: Some(body), ..own.clone() }, own.clone()], Depth::Shown);
+    Ok(all
+        .into_iter()
+        .enumerate()
+        .map(|(place, (at, body))| Aimed { at, scene: scene(body), is_likely: place == 0 })
+        .collect())
 }
 
 fn judge(judge: &mut Judge<'_>, scene: &Scene) -> Asked<Vec<Alarm>> {
@@ -39,7 +45,10 @@ fn judge(judge: &mut Judge<'_>, scene: &Scene) -> Asked<Vec<Alarm>> {
     let twice = judge.reference(&[usual.clone(), usual], Depth::Shown)?;
     let late_work = |seen: &Observation| {
         let late = seen.events.iter().filter(|it| it.at_ns > seen.answers[1].at_ns);
-        BTreeSet::from_iter(late.filter(|it| rehearsal.is_a_write(it) && rehearsal.is_news(it)).map(|it| it.shape().to_owned()))
+        BTreeSet::from_iter(
+            late.filter(|it| rehearsal.is_a_write(it) && rehearsal.is_news(it))
+                .map(|it| it.shape().to_owned()),
+        )
     };
     let is_like_the_second = odd.is_success && next.is_success && twice.answers[1].is_success;
     let undone = late_work(&twice).pop_first().filter(|_| is_like_the_second && late_work(&seen).is_empty());
@@ -48,13 +57,22 @@ fn judge(judge: &mut Judge<'_>, scene: &Scene) -> Asked<Vec<Alarm>> {
     let a_day_later = scene.at(Depth::Aged).varied(Variation::NoRestart);
     let flaw = match (judge.stuck(scene, &seen)?, undone, broken) {
         (Some(flaw), ..) => flaw,
-        _ if next.has_timed_out && !twice.answers[1].has_timed_out => Flaw::Stuck("the step is no longer answered".into()),
+        _ if next.has_timed_out && !twice.answers[1].has_timed_out => {
+            Flaw::Stuck("the step is no longer answered".into())
+        }
         (_, Some(shape), _) if !judge.see(&a_day_later)?.later_shapes.contains(&shape) => {
             Flaw::Stuck(format!("work in the background no longer gets done: `{shape}`"))
         }
-        (.., Some((step, answer))) => Flaw::ServerError(format!("`{}` then gets {}", rehearsal.name(*step), answer.words)),
+        (.., Some((step, answer))) => {
+            Flaw::ServerError(format!("`{}` then gets {}", rehearsal.name(*step), answer.words))
+        }
         // A WebSocket has no status, so to close it is how a server refuses a message. 1011 is its 500.
-        _ if odd.status.is_none() && odd.words.contains("closed the WebSocket") && !odd.words.contains("code 1011") => return Ok(Vec::new()),
+        _ if odd.status.is_none()
+            && odd.words.contains("closed the WebSocket")
+            && !odd.words.contains("code 1011") =>
+        {
+            return Ok(Vec::new());
+        }
         _ if odd.status.is_none_or(|status| status >= 500) => Flaw::ServerError(odd.words.clone()),
         _ => return Ok(Vec::new()),
     };

@@ -24,7 +24,8 @@ pub(super) const KIND: Kind = Kind {
 fn scenes(judge: &mut Judge<'_>, _: &TrialSpec) -> Asked<Vec<Aimed>> {
     let (rehearsal, step, mut all) = (judge.rehearsal(), judge.setting.step, Vec::<Aimed>::new());
     for count in 1..=MOST_WRITES {
-        let requests = [rehearsal.lead_up(step, count), vec![step.into(), rehearsal.of_the_second_user(step)]].concat();
+        let requests =
+            [rehearsal.lead_up(step, count), vec![step.into(), rehearsal.of_the_second_user(step)]].concat();
         if all.last().is_none_or(|it| it.scene.requests != requests) {
             let at = format!("from {} on", rehearsal.name(requests[0].step));
             all.push(Aimed { at, scene: Scene::reference(&requests, Depth::Stored), is_likely: count <= 2 });
@@ -49,7 +50,9 @@ fn judge(judge: &mut Judge<'_>, scene: &Scene) -> Asked<Vec<Alarm>> {
     // The step may check again, and then do less without refusing. Its reply shows that.
     let alone = Scene::reference(&own, depth);
     let [one, other] = [judge.see(&alone)?, judge.see(&alone.varied(Variation::OtherRandomness))?];
-    let varies = |column: &String| one.answers[last].cells.symmetric_difference(&other.answers[last].cells).any(|it| it.0 == *column);
+    let varies = |column: &String| {
+        one.answers[last].cells.symmetric_difference(&other.answers[last].cells).any(|it| it.0 == *column)
+    };
     let is_the_same = |other: &Answer| {
         let own = &seen.answers[last + 1];
         other.is_like(own) && own.cells.symmetric_difference(&other.cells).all(|it| varies(&it.0))

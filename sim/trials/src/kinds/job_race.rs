@@ -36,13 +36,22 @@ fn scenes(judge: &mut Judge<'_>, spec: &TrialSpec) -> Asked<Vec<Aimed>> {
         return Ok(all);
     }
     if spec.other.is_none() {
-        let scene = Scene { requests: vec![own.clone()], fault: Some(Fault::Stall), is_once: true, ..Scene::default() };
+        let scene = Scene {
+            requests: vec![own.clone()],
+            fault: Some(Fault::Stall),
+            is_once: true,
+            ..Scene::default()
+        };
         let has_replicas = !judge.rehearsal().echoing_replicas(own.step, true).is_empty();
         all.extend(has_replicas.then(|| Aimed { at: "all replicas at once".into(), scene, is_likely: true }));
         if tail.late_commits().count() > MOST_COMMITS {
-            judge.memory.omissions.insert(format!("a job overtook its request at only {MOST_COMMITS} of that request's commits"));
+            judge.memory.omissions.insert(format!(
+                "a job overtook its request at only {MOST_COMMITS} of that request's commits"
+            ));
         }
-        all.extend(tail.late_commits().filter_map(|it| tail.aimed(own.clone(), Fault::Delay, it)).take(MOST_COMMITS));
+        all.extend(
+            tail.late_commits().filter_map(|it| tail.aimed(own.clone(), Fault::Delay, it)).take(MOST_COMMITS),
+        );
         all.extend(judge.aimed_at_its_jobs(spec, Fault::Delay, None)?);
         all.extend(judge.aimed_at_its_jobs(spec, Fault::Stall, None)?);
     }
@@ -50,7 +59,8 @@ fn scenes(judge: &mut Judge<'_>, spec: &TrialSpec) -> Asked<Vec<Aimed>> {
     let answer = judge.reference(&[own, rival.clone()], Depth::Shown)?.answers[1].clone();
     if answer.is_success {
         judge.memory.sent += &answer.sent.concat();
-        let (remark, is_likely) = if spec.other.is_none() { (", while the step is sent again", false) } else { ("", true) };
+        let (remark, is_likely) =
+            if spec.other.is_none() { (", while the step is sent again", false) } else { ("", true) };
         let races = judge.aimed_at_its_jobs(spec, Fault::Stall, Some(&rival))?.into_iter();
         all.extend(races.map(|it| Aimed { at: it.at + remark, is_likely: it.is_likely && is_likely, ..it }));
     }

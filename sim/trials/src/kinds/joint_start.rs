@@ -31,15 +31,24 @@ fn scenes(judge: &mut Judge<'_>, _: &TrialSpec) -> Asked<Vec<Aimed>> {
             && !it.statement.writes.is_empty()
             && start.iter().all(|other| other.actor == it.actor || other.shape() != it.shape())
     };
-    let places = Vec::from_iter((0..start.len()).filter(|it| shapes.insert(start[*it].shape()) && is_done_once(&start[*it])));
+    let places = Vec::from_iter(
+        (0..start.len()).filter(|it| shapes.insert(start[*it].shape()) && is_done_once(&start[*it])),
+    );
     let count = places.len().min(MOST_AIMS);
     if count < places.len() {
-        judge.memory.omissions.insert(format!("two instances were started at once at only {count} of the writes of their start"));
+        judge.memory.omissions.insert(format!(
+            "two instances were started at once at only {count} of the writes of their start"
+        ));
     }
     let aimed = |number: usize| {
         let aim = Aim::at(start, places[number * (places.len() - 1) / (count - 1).max(1)]);
         let (at, is_likely) = (aim.words(), number == 0 || number + 1 == count);
-        let scene = Scene { requests: requests.clone(), fault: Some(Fault::Delay), aim: Some(aim), ..Scene::default() };
+        let scene = Scene {
+            requests: requests.clone(),
+            fault: Some(Fault::Delay),
+            aim: Some(aim),
+            ..Scene::default()
+        };
         Aimed { at, scene, is_likely }
     };
     Ok((0..count).map(aimed).collect())

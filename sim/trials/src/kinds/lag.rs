@@ -18,15 +18,28 @@ pub(super) const KIND: Kind = Kind {
 
 fn scenes(judge: &mut Judge<'_>, _: &TrialSpec) -> Asked<Vec<Aimed>> {
     let (rehearsal, step) = (judge.rehearsal(), judge.setting.step);
-    let last = (step + 1..rehearsal.parts.len()).find(|it| rehearsal.writes(*it)).unwrap_or(rehearsal.parts.len() - 1);
-    let scene = Scene { requests: (step..=last).map(Request::from).collect(), fault: Some(Fault::Lag), ..Scene::default() };
-    Ok(Vec::from_iter((last > step).then(|| Aimed { at: "the next steps".to_owned(), scene, is_likely: true })))
+    let last = (step + 1..rehearsal.parts.len())
+        .find(|it| rehearsal.writes(*it))
+        .unwrap_or(rehearsal.parts.len() - 1);
+    let scene = Scene {
+        requests: (step..=last).map(Request::from).collect(),
+        fault: Some(Fault::Lag),
+        ..Scene::default()
+    };
+    Ok(Vec::from_iter((last > step).then(|| Aimed {
+        at: "the next steps".to_owned(),
+        scene,
+        is_likely: true,
+    })))
 }
 
 fn judge(judge: &mut Judge<'_>, scene: &Scene) -> Asked<Vec<Alarm>> {
     let (seen, usual) = (judge.see(scene)?, judge.see(&scene.varied(Variation::NoLag))?);
-    let next = || (1..scene.requests.len()).filter(|it| seen.answers[0].is_success && usual.answers[*it].is_success);
-    let is_refused = next().map(|it| &seen.answers[it]).any(|it| !it.is_success && it.status.is_some_and(|status| status <= 500));
+    let next =
+        || (1..scene.requests.len()).filter(|it| seen.answers[0].is_success && usual.answers[*it].is_success);
+    let is_refused = next()
+        .map(|it| &seen.answers[it])
+        .any(|it| !it.is_success && it.status.is_some_and(|status| status <= 500));
     let stale = next().find(|it| seen.answers[*it].rows != usual.answers[*it].rows);
     let stale = stale.map(|it| Flaw::Stale(judge.rehearsal().name(scene.requests[it].step).to_owned()));
     Ok(Vec::from_iter(is_refused.then_some(Flaw::NotYetThere).or(stale).map(|flaw| Alarm::new(scene, flaw))))

@@ -13,7 +13,8 @@ use std::time::{Duration, UNIX_EPOCH};
 /// Each is a little longer than a lifetime of its name.
 const WAITS_S: [(u64, &str); 3] = [(3660, "an hour"), (25 * 3600, "a day"), (32 * 86_400, "a month")];
 const FAILS_LATER: &str = "fails-later";
-const FIX: &str = "renew what a program keeps before it expires, or when it is refused: tokens, connections and dates.";
+const FIX: &str =
+    "renew what a program keeps before it expires, or when it is refused: tokens, connections and dates.";
 
 pub(super) const KIND: Kind = Kind {
     title: "later",
@@ -31,9 +32,12 @@ fn scenes(judge: &mut Judge<'_>, spec: &TrialSpec) -> Asked<Vec<Aimed>> {
     for Aimed { at, scene, is_likely } in judge.strains(spec, Fault::Time)? {
         let request = &scene.requests[0];
         let can_be_repeated = request.step != judge.setting.step
-            || judge.reference(&[judge.setting.own(), request.clone()], judge.memory.depth)?.answers[1].is_success;
-        let aimed = |words: &str, waits_s| {
-            Aimed { at: format!("{at}: after {words}"), scene: Scene { waits_s, copies: 1, ..scene.clone() }, is_likely }
+            || judge.reference(&[judge.setting.own(), request.clone()], judge.memory.depth)?.answers[1]
+                .is_success;
+        let aimed = |words: &str, waits_s| Aimed {
+            at: format!("{at}: after {words}"),
+            scene: Scene { waits_s, copies: 1, ..scene.clone() },
+            is_likely,
         };
         match can_be_repeated {
             true => all.push(aimed("each wait", [0].into_iter().chain(WAITS_S.map(|it| it.0)).collect())),
@@ -58,8 +62,10 @@ fn stale_date(judge: &Judge<'_>, scene: &Scene) -> Asked<Option<Alarm>> {
         return Ok(None);
     }
     let (new, name) = (last(&scene.varied(Variation::Restart))?, judge.name_of(scene));
-    let column = old.iter().find(|it| new.columns().contains(*it) && !showing_the_first_day(judge, new).contains(*it));
-    let sentence = column.map(|it| format!("after a month, `{name}` still shows the first day in `{it}`, until a restart"));
+    let column =
+        old.iter().find(|it| new.columns().contains(*it) && !showing_the_first_day(judge, new).contains(*it));
+    let sentence = column
+        .map(|it| format!("after a month, `{name}` still shows the first day in `{it}`, until a restart"));
     Ok(sentence.map(|it| Alarm::degraded(scene, FAILS_LATER, name, it)))
 }
 
@@ -77,14 +83,23 @@ enum Fate {
 
 /// After the wait at this place.
 fn fate(judge: &Judge<'_>, scene: &Scene, place: usize) -> Asked<Fate> {
-    let (seen, rehearsal, step) = (&judge.see(scene)?.get().service, judge.rehearsal(), scene.requests[0].step);
+    let (seen, rehearsal, step) =
+        (&judge.see(scene)?.get().service, judge.rehearsal(), scene.requests[0].step);
     let (first, last) = (&seen.first_tries[place], &seen.copies[place]);
     let is_turned_away = rehearsal.is_turned_away(step, last);
     Ok(match seen.afterwards.first().filter(|_| place + 1 == scene.waits_s.len()) {
-        _ if last.is_success && !is_turned_away => if first.is_served() { Fate::Works } else { Fate::Stumbles(first.gist()) },
+        _ if last.is_success && !is_turned_away => {
+            if first.is_served() {
+                Fate::Works
+            } else {
+                Fate::Stumbles(first.gist())
+            }
+        }
         Some((login, answer)) => Fate::Fails(*login, answer.gist(), true),
         None if !last.is_served() => Fate::Fails(step, last.gist(), true),
-        None if is_turned_away && !rehearsal.login_before(judge.setting.step).is_empty() => Fate::Fails(step, last.gist(), false),
+        None if is_turned_away && !rehearsal.login_before(judge.setting.step).is_empty() => {
+            Fate::Fails(step, last.gist(), false)
+        }
         None => Fate::HasExpired,
     })
 }
@@ -92,18 +107,29 @@ fn fate(judge: &Judge<'_>, scene: &Scene, place: usize) -> Asked<Fate> {
 /// A program may pass on the refusal of a token that it has never renewed. But a restart also wipes an expiry that was
 /// meant, and kept in memory, so this only warns.
 fn stale_refusal(judge: &Judge<'_>, scene: &Scene, words: &str) -> Asked<Option<Alarm>> {
-    let (place, gently, name) = (scene.waits_s.len() - 1, scene.varied(Variation::Slow), judge.name_of(scene));
-    if fate(judge, &scene.varied(Variation::Restart), place)? != Fate::Works || fate(judge, &gently, place)? != Fate::HasExpired {
+    let (place, gently, name) =
+        (scene.waits_s.len() - 1, scene.varied(Variation::Slow), judge.name_of(scene));
+    if fate(judge, &scene.varied(Variation::Restart), place)? != Fate::Works
+        || fate(judge, &gently, place)? != Fate::HasExpired
+    {
         return Ok(None);
     }
     let gist = judge.see(&gently)?.service.copies[place].gist();
-    Ok(Some(Alarm::degraded(&gently, FAILS_LATER, name, format!("after {words}, `{name}` gets {gist} until a restart"))))
+    Ok(Some(Alarm::degraded(
+        &gently,
+        FAILS_LATER,
+        name,
+        format!("after {words}, `{name}` gets {gist} until a restart"),
+    )))
 }
 
 fn judge(judge: &mut Judge<'_>, whole: &Scene) -> Asked<Vec<Alarm>> {
     for (place, wait) in whole.waits_s.iter().enumerate() {
         let Some(rank) = WAITS_S.iter().position(|it| it.0 == *wait) else { continue };
-        let (own, scene) = (fate(judge, whole, place)?, Scene { waits_s: whole.waits_s[..=place].to_vec(), ..whole.clone() });
+        let (own, scene) = (
+            fate(judge, whole, place)?,
+            Scene { waits_s: whole.waits_s[..=place].to_vec(), ..whole.clone() },
+        );
         if own == Fate::Works || fate(judge, &whole.spared(), place)? != Fate::Works {
             continue;
         } else if own == Fate::HasExpired {
@@ -117,20 +143,40 @@ fn judge(judge: &mut Judge<'_>, whole: &Scene) -> Asked<Vec<Alarm>> {
             return Ok(Vec::new());
         }
         // One leap lets things expire that a timer would have renewed.
-        let (words, gently, name) = (WAITS_S[rank].1, scene.varied(Variation::Slow), |step| judge.rehearsal().name(step));
-        let warn = |step, sentence| Ok(vec![Alarm::degraded(&gently, FAILS_LATER, name(step), format!("after {words}, {sentence}"))]);
+        let (words, gently, name) =
+            (WAITS_S[rank].1, scene.varied(Variation::Slow), |step| judge.rehearsal().name(step));
+        let warn = |step, sentence| {
+            Ok(vec![Alarm::degraded(&gently, FAILS_LATER, name(step), format!("after {words}, {sentence}"))])
+        };
         return match fate(judge, &gently, place)? {
             Fate::Works | Fate::HasExpired => {
-                let longer = (rank + 1 < WAITS_S.len()).then(|| format!("no more than {words} passed before `{}`, since a leap of that length breaks it", judge.name_of(whole)));
+                let longer = (rank + 1 < WAITS_S.len()).then(|| {
+                    format!(
+                        "no more than {words} passed before `{}`, since a leap of that length breaks it",
+                        judge.name_of(whole)
+                    )
+                });
                 judge.memory.omissions.extend(longer);
                 Ok(Vec::new())
             }
-            Fate::Stumbles(gist) => warn(whole.requests[0].step, format!("the first `{}` gets {gist}", judge.name_of(whole))),
-            Fate::Fails(step, gist, _) if fate(judge, &scene.varied(Variation::Restart), place)? == Fate::Works => {
-                let headline = format!("After {words}, `{}` gets {gist} until the application is restarted.", name(step));
-                Ok(vec![Alarm::new(&gently, Flaw::Broken { what: format!("service after {words}"), headline, fix: FIX })])
+            Fate::Stumbles(gist) => {
+                warn(whole.requests[0].step, format!("the first `{}` gets {gist}", judge.name_of(whole)))
             }
-            Fate::Fails(step, gist, true) => warn(step, format!("`{}` gets {gist}, also after a restart", name(step))),
+            Fate::Fails(step, gist, _)
+                if fate(judge, &scene.varied(Variation::Restart), place)? == Fate::Works =>
+            {
+                let headline = format!(
+                    "After {words}, `{}` gets {gist} until the application is restarted.",
+                    name(step)
+                );
+                Ok(vec![Alarm::new(
+                    &gently,
+                    Flaw::Broken { what: format!("service after {words}"), headline, fix: FIX },
+                )])
+            }
+            Fate::Fails(step, gist, true) => {
+                warn(step, format!("`{}` gets {gist}, also after a restart", name(step)))
+            }
             Fate::Fails(.., false) => Ok(Vec::new()),
         };
     }

@@ -6,6 +6,29 @@ mod aims;
 mod prediction;
 mod tail;
 
+mod again;
+mod brink;
+mod callback;
+mod cold_cache;
+mod crash;
+mod crowd;
+mod deploy;
+mod edge_values;
+mod interleaving;
+mod job_crash;
+mod job_outage;
+mod job_race;
+mod joint_start;
+mod lag;
+mod later;
+mod lost_reply;
+mod more_data;
+mod outage;
+mod power_loss;
+mod race;
+mod second_user;
+mod slow_dependency;
+
 pub(crate) use more_data::N_PLUS_ONE;
 
 use crate::jobs::Jobs;
@@ -16,41 +39,33 @@ use crate::spec::TrialSpec;
 use crate::subjects::Subject;
 use seedstorm_plan::TrialKind;
 
-macro_rules! table {
-    ($($kind:ident => $file:ident,)+) => {
-        $(mod $file;)+
+const TABLE: [(TrialKind, &Kind); 22] = [
+    (TrialKind::JobRace, &job_race::KIND),
+    (TrialKind::Race, &race::KIND),
+    (TrialKind::Outage, &outage::KIND),
+    (TrialKind::LostReply, &lost_reply::KIND),
+    (TrialKind::Crash, &crash::KIND),
+    (TrialKind::PowerLoss, &power_loss::KIND),
+    (TrialKind::Lag, &lag::KIND),
+    (TrialKind::EdgeValues, &edge_values::KIND),
+    (TrialKind::JobCrash, &job_crash::KIND),
+    (TrialKind::JobOutage, &job_outage::KIND),
+    (TrialKind::Callback, &callback::KIND),
+    (TrialKind::SecondUser, &second_user::KIND),
+    (TrialKind::Interleaving, &interleaving::KIND),
+    (TrialKind::Brink, &brink::KIND),
+    (TrialKind::ColdCache, &cold_cache::KIND),
+    (TrialKind::JointStart, &joint_start::KIND),
+    (TrialKind::Crowd, &crowd::KIND),
+    (TrialKind::Again, &again::KIND),
+    (TrialKind::SlowDependency, &slow_dependency::KIND),
+    (TrialKind::Deploy, &deploy::KIND),
+    (TrialKind::Later, &later::KIND),
+    (TrialKind::MoreData, &more_data::KIND),
+];
 
-        const ALL: &[TrialKind] = &[$(TrialKind::$kind),+];
-
-        pub(crate) fn row(kind: TrialKind) -> Option<&'static Kind> {
-            [$((TrialKind::$kind, &$file::KIND)),+].into_iter().find(|it| it.0 == kind).map(|it| it.1)
-        }
-    };
-}
-
-table! {
-    JobRace => job_race,
-    Race => race,
-    Outage => outage,
-    LostReply => lost_reply,
-    Crash => crash,
-    PowerLoss => power_loss,
-    Lag => lag,
-    EdgeValues => edge_values,
-    JobCrash => job_crash,
-    JobOutage => job_outage,
-    Callback => callback,
-    SecondUser => second_user,
-    Interleaving => interleaving,
-    Brink => brink,
-    ColdCache => cold_cache,
-    JointStart => joint_start,
-    Crowd => crowd,
-    Again => again,
-    SlowDependency => slow_dependency,
-    Deploy => deploy,
-    Later => later,
-    MoreData => more_data,
+pub(crate) fn row(kind: TrialKind) -> Option<&'static Kind> {
+    TABLE.into_iter().find(|(listed, _)| *listed == kind).map(|(_, row)| row)
 }
 
 /// One scene of a trial.
@@ -138,8 +153,7 @@ pub struct Wish<'a> {
 
 /// The trials of a step that a technique draws.
 pub fn wishes<'a>(technique: &str, subject: &'a Subject) -> Vec<Wish<'a>> {
-    let rows =
-        ALL.iter().filter_map(|kind| Some((*kind, row(*kind).filter(|it| it.technique == technique)?)));
+    let rows = TABLE.into_iter().filter(|(_, row)| row.technique == technique);
     rows.flat_map(|(kind, row)| {
         let wish =
             move |(round, rival)| Wish { round, kind, rival, is_likely: (row.is_likely)(subject, rival) };
@@ -160,10 +174,8 @@ pub struct Column {
 
 /// All kinds, in the order of [`TrialKind`].
 pub fn columns() -> Vec<Column> {
-    let column = |kind: &TrialKind| {
-        row(*kind).map(|it| Column { kind: *kind, technique: it.technique, lack: it.lack })
-    };
-    let mut all = Vec::from_iter(ALL.iter().filter_map(column));
+    let column = |(kind, row): (TrialKind, &Kind)| Column { kind, technique: row.technique, lack: row.lack };
+    let mut all = Vec::from(TABLE.map(column));
     all.sort_by_key(|it| it.kind);
     all
 }

@@ -26,30 +26,50 @@ fn scenes(judge: &mut Judge<'_>, _: &TrialSpec) -> Asked<Vec<Aimed>> {
     let fresh = judge.repeatable()?;
     let reads = judge.rehearsal().lists_of(fresh.step);
     if reads.len() > MOST_READS {
-        judge.memory.omissions.insert(format!("only {MOST_READS} reads of a step were counted with ten times the data"));
+        judge
+            .memory
+            .omissions
+            .insert(format!("only {MOST_READS} reads of a step were counted with ten times the data"));
     }
     let scene = Scene {
-        requests: reads.into_iter().take(MOST_READS).map(|it| Request { is_unhurried: true, ..it.into() }).collect(),
+        requests: reads
+            .into_iter()
+            .take(MOST_READS)
+            .map(|it| Request { is_unhurried: true, ..it.into() })
+            .collect(),
         lead: (0..TIMES).map(|it| fresh.copy(it)).collect(),
         copies: 1,
         fault: Some(Fault::MoreData),
         ..Scene::default()
     };
     let has_grown = judge.see(&scene)?.service.accepted > FEWEST;
-    Ok(Vec::from_iter(has_grown.then(|| Aimed { at: "ten times the data".to_owned(), scene, is_likely: true })))
+    Ok(Vec::from_iter(has_grown.then(|| Aimed {
+        at: "ten times the data".to_owned(),
+        scene,
+        is_likely: true,
+    })))
 }
 
 fn judge(judge: &mut Judge<'_>, scene: &Scene) -> Asked<Vec<Alarm>> {
     let (seen, rehearsal, mut alarms) = (judge.see(scene)?, judge.rehearsal(), Vec::new());
-    for (place, counts) in seen.service.counts.iter().enumerate().filter(|it| it.1.values().any(|it| *it > FEWEST)) {
+    for (place, counts) in
+        seen.service.counts.iter().enumerate().filter(|it| it.1.values().any(|it| *it > FEWEST))
+    {
         let first = judge.see(&Scene { lead: scene.lead[..1].to_vec(), ..scene.clone() })?.get();
         let (few, read) = (&first.service.counts[place], &scene.requests[place]);
-        let growth = |(shape, count): &(&String, &usize)| count.saturating_sub(few.get(*shape).copied().unwrap_or(0));
+        let growth =
+            |(shape, count): &(&String, &usize)| count.saturating_sub(few.get(*shape).copied().unwrap_or(0));
         let works = [first, &seen].iter().all(|it| it.service.copies[place].is_success);
-        let Some((shape, _)) = counts.iter().filter(|it| works && growth(it) >= FEWEST).max_by_key(growth) else { continue };
+        let Some((shape, _)) = counts.iter().filter(|it| works && growth(it) >= FEWEST).max_by_key(growth)
+        else {
+            continue;
+        };
         let [now, before] = [counts, few].map(|it| it.values().sum::<usize>());
-        let (name, step, times) = (rehearsal.name(read.step), rehearsal.name(judge.setting.step), seen.service.accepted);
-        let sentence = format!("`{name}` makes {now} statements after {times} `{step}`, and {before} after one. For each row it sends `{shape}`");
+        let (name, step, times) =
+            (rehearsal.name(read.step), rehearsal.name(judge.setting.step), seen.service.accepted);
+        let sentence = format!(
+            "`{name}` makes {now} statements after {times} `{step}`, and {before} after one. For each row it sends `{shape}`"
+        );
         // The first may be sent from another line.
         let aim = Aim { shape: shape.clone(), nth: counts[shape], then: None };
         let alone = Scene { requests: vec![read.clone()], aim: Some(aim), ..scene.clone() };

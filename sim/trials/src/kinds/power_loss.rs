@@ -23,9 +23,17 @@ pub(super) const KIND: Kind = Kind {
 };
 
 fn scenes(judge: &mut Judge<'_>, _: &TrialSpec) -> Asked<Vec<Aimed>> {
-    let scene = |luck| Scene { requests: vec![judge.setting.step.into()], fault: Some(Fault::PowerLoss(luck)), ..Scene::default() };
+    let scene = |luck| Scene {
+        requests: vec![judge.setting.step.into()],
+        fault: Some(Fault::PowerLoss(luck)),
+        ..Scene::default()
+    };
     // What a store loses by its settings, it loses in one step or another. A step's own files have only its own trial.
     let has_its_own_risk = judge.memory.depth > Depth::Stored;
-    let aimed = |luck| Aimed { at: format!("power loss {luck}"), scene: scene(luck), is_likely: luck == 1 || has_its_own_risk };
+    let aimed = |luck| Aimed {
+        at: format!("power loss {luck}"),
+        scene: scene(luck),
+        is_likely: luck == 1 || has_its_own_risk,
+    };
     Ok((1..=POWER_LOSSES).map(aimed).collect())
 }

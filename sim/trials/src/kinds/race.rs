@@ -5,8 +5,8 @@ use crate::judge::{Alarm, Asked, Flaw, Judge, allowed};
 use crate::observation::{Answer, Observation};
 use crate::rehearsal::Touch;
 use crate::scene::{Depth, Fault, Request, Scene, Variation};
-use crate::subjects::Subject;
 use crate::spec::TrialSpec;
+use crate::subjects::Subject;
 use seedstorm_protocols::pattern::{is_random, replace_words};
 use seedstorm_protocols::trace::Act;
 
@@ -30,7 +30,8 @@ fn turns(step: &Subject) -> Vec<Turn<'_>> {
 
 fn scenes(judge: &mut Judge<'_>, spec: &TrialSpec) -> Asked<Vec<Aimed>> {
     let own = Request::from(judge.setting.step);
-    let rival = Request { is_rival: judge.setting.has_several_targets, ..spec.other.unwrap_or(own.step).into() };
+    let rival =
+        Request { is_rival: judge.setting.has_several_targets, ..spec.other.unwrap_or(own.step).into() };
     let mut all = between(judge, spec, [own.clone(), rival.clone()])?;
     if let Some(fresh) = if spec.other.is_none() && !all.is_empty() { judge.fresh(&own)? } else { None } {
         let more = between(judge, spec, [own, Request { is_rival: rival.is_rival, ..fresh }])?;
@@ -57,7 +58,9 @@ pub(super) fn between(judge: &mut Judge<'_>, spec: &TrialSpec, pair: [Request; 2
     let turned = (pair[0].step != pair[1].step).then(|| pair.iter().rev().cloned().collect());
     let mut all = Vec::new();
     for requests in [pair.to_vec()].into_iter().chain(turned) {
-        all.extend(judge.aimed(spec, (requests, Fault::Hold), |it| it.follows_a_check || it.begins || it.commits)?);
+        all.extend(
+            judge.aimed(spec, (requests, Fault::Hold), |it| it.follows_a_check || it.begins || it.commits)?,
+        );
     }
     let is_likely = all.is_empty() || !judge.rehearsal().is_heard(pair[0].step);
     let scene = Scene { requests: pair.into(), fault: Some(Fault::Hold), ..Scene::default() };
@@ -67,7 +70,9 @@ pub(super) fn between(judge: &mut Judge<'_>, spec: &TrialSpec, pair: [Request; 2
     let may_deadlock = scene.requests[0].step != scene.requests[1].step && scene.requests.iter().all(calls);
     // With nothing to aim at, only chance has the two meet.
     let salts = (1..MEETINGS).filter(|_| all.is_empty());
-    let more = Vec::from_iter(salts.map(|it| (format!("both at once #{}", it + 1), scene.varied(Variation::Reseeded(!it)))));
+    let more = Vec::from_iter(
+        salts.map(|it| (format!("both at once #{}", it + 1), scene.varied(Variation::Reseeded(!it)))),
+    );
     let aimless = [("both at once".to_owned(), scene)].into_iter().chain(more);
     all.extend(aimless.map(|(at, scene)| Aimed { at, scene, is_likely }));
     all.extend(may_deadlock.then(|| Aimed { at: "call by call".into(), scene: in_step, is_likely: true }));
@@ -89,7 +94,9 @@ pub(super) fn judge(judge: &mut Judge<'_>, scene: &Scene) -> Asked<Vec<Alarm>> {
         && seen.answers[1].at_ns > seen.released_ns
     {
         let name = rehearsal.name(scene.requests[0].step);
-        judge.memory.omissions.insert(format!("`{name}` is unchecked between two of its writes, since a lock keeps rivals out of both"));
+        judge.memory.omissions.insert(format!(
+            "`{name}` is unchecked between two of its writes, since a lock keeps rivals out of both"
+        ));
     }
     let flaw = match server_error(judge, &scene, &seen)? {
         None if damage.is_none() && are_both_accepted(judge, &scene, &seen)? => Some(Flaw::BothAccepted),
@@ -120,7 +127,9 @@ fn deadlock(judge: &Judge<'_>, scene: &Scene) -> Asked<Option<Alarm>> {
         }
     }
     let retried = Scene { retries: stuck.clone(), ..scene.clone() };
-    if !hangs(&judge.see(&retried)?.retries) || hangs(&judge.see(&retried.varied(Variation::Restart))?.retries) {
+    if !hangs(&judge.see(&retried)?.retries)
+        || hangs(&judge.see(&retried.varied(Variation::Restart))?.retries)
+    {
         return Ok(None);
     }
     let [one, other, first] = [0, 1, stuck[0]].map(|it| judge.rehearsal().name(scene.requests[it].step));
@@ -129,7 +138,8 @@ fn deadlock(judge: &Judge<'_>, scene: &Scene) -> Asked<Option<Alarm>> {
         let sentence = format!("after {pair} at once, `{first}` gets no answer until their waits time out");
         return Ok(Some(Alarm::degraded(&retried, "slow-recovery", first, sentence)));
     }
-    let headline = format!("After {pair} at once, `{first}` gets no answer until the application is restarted.");
+    let headline =
+        format!("After {pair} at once, `{first}` gets no answer until the application is restarted.");
     let fix = "take locks in the same order everywhere, and give each wait for one a timeout.";
     Ok(Some(Alarm::new(&retried, Flaw::Broken { what: "service after a race".into(), headline, fix })))
 }
@@ -143,7 +153,10 @@ fn server_error(judge: &Judge<'_>, scene: &Scene, seen: &Observation) -> Asked<O
     let failed = seen.answers.iter().find(|it| it.is_a_server_error());
     let Some(failed) = failed.or(victims.first().map(|it| &seen.answers[*it])) else { return Ok(None) };
     // The hold itself may outlast a timeout of the application.
-    let slow = Scene { aim: scene.aim.clone(), ..Scene::reference(&scene.requests[..1], scene.depth).varied(Variation::Slow) };
+    let slow = Scene {
+        aim: scene.aim.clone(),
+        ..Scene::reference(&scene.requests[..1], scene.depth).varied(Variation::Slow)
+    };
     let mut controls = Vec::from_iter(allowed(scene, &[]).iter().map(|it| Scene::reference(it, scene.depth)));
     controls.extend((scene.aim.is_some() && seen.answers[0].is_a_server_error()).then_some(slow));
     let mut usual = Vec::new();
@@ -156,7 +169,12 @@ fn server_error(judge: &Judge<'_>, scene: &Scene, seen: &Observation) -> Asked<O
     }
     let own = errors.iter().find(|(event, _)| !usual.iter().any(|it| it == event.shape()));
     Ok(Some(match own {
-        Some((event, error)) => format!("{}, after the store has said \"{}\" to `{}`", failed.status.unwrap_or_default(), replace_words(&error.text, is_random), event.shape()),
+        Some((event, error)) => format!(
+            "{}, after the store has said \"{}\" to `{}`",
+            failed.status.unwrap_or_default(),
+            replace_words(&error.text, is_random),
+            event.shape()
+        ),
         None => failed.words.clone(),
     }))
 }

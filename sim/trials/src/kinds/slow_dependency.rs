@@ -31,14 +31,21 @@ fn scenes(judge: &mut Judge<'_>, spec: &TrialSpec) -> Asked<Vec<Aimed>> {
         let (step, mut known) = (scene.requests[0].step, BTreeSet::new());
         let is_a_store = |peer| rehearsal.protocol_of(peer).is_some();
         // Each route of a service may have a client of its own.
-        for (place, call) in rehearsal.dependencies(step).filter(|it| known.insert((&it.1.peer, (!is_a_store(&it.1.peer)).then(|| it.1.shape())))) {
+        for (place, call) in rehearsal
+            .dependencies(step)
+            .filter(|it| known.insert((&it.1.peer, (!is_a_store(&it.1.peer)).then(|| it.1.shape()))))
+        {
             let aim = Aim::at(&rehearsal.parts[step].own, place);
-            let bystanders = rehearsal.bystanders(step, |it| rehearsal.parts[it].own.iter().all(|it| it.peer != call.peer));
+            let bystanders = rehearsal
+                .bystanders(step, |it| rehearsal.parts[it].own.iter().all(|it| it.peer != call.peer));
             let scene = Scene { aim: Some(aim.clone()), bystanders, ..scene.clone() };
             let alone = Scene { copies: 1, ..scene.clone() };
-            let absence = (!is_a_store(&call.peer)).then(|| ("away at", Scene { fault: Some(Fault::Absence), ..alone.clone() }));
+            let absence = (!is_a_store(&call.peer))
+                .then(|| ("away at", Scene { fault: Some(Fault::Absence), ..alone.clone() }));
             let late = ("late answers to", Scene { fault: Some(Fault::Delay), ..scene.clone() });
-            for (words, scene) in [("no answers to", scene), ("no answer to", alone), late].into_iter().chain(absence) {
+            for (words, scene) in
+                [("no answers to", scene), ("no answer to", alone), late].into_iter().chain(absence)
+            {
                 all.push(Aimed { at: format!("{at}: {words} {}", aim.words()), scene, is_likely });
             }
         }
@@ -51,39 +58,70 @@ fn judge(judge: &mut Judge<'_>, scene: &Scene) -> Asked<Vec<Alarm>> {
         return again::judge(judge, scene);
     }
     let (seen, name) = (judge.see(scene)?, judge.name_of(scene));
-    let Some(peer @ Peer::Server(server, _)) = seen.caught.map(|it| &seen.events[it].peer) else { return Ok(Vec::new()) };
-    let (server, is_a_store) = (&judge.setting.machines[*server], judge.rehearsal().protocol_of(peer).is_some());
+    let Some(peer @ Peer::Server(server, _)) = seen.caught.map(|it| &seen.events[it].peer) else {
+        return Ok(Vec::new());
+    };
+    let (server, is_a_store) =
+        (&judge.setting.machines[*server], judge.rehearsal().protocol_of(peer).is_some());
     if scene.copies > 1 {
-        let calls = if seen.service.hits == 1 { "a call".to_owned() } else { format!("{} calls", seen.service.hits) };
-        let occasion = format!("`{server}` has left {calls} of `{name}` unanswered");
-        // Few clients of a cache have a timeout unless they are told to, so that is only a warning.
-        let broken = if is_a_store { None } else { judge.breakdown(scene, occasion, "give the call a timeout, and give back what it holds when that is up.")? };
-        return Ok(Vec::from_iter(if broken.is_some() { broken } else { stall(judge, (scene, &seen), server)? }));
+        return Ok(Vec::from_iter(judge_silence(judge, (scene, &seen), server, is_a_store)?));
     }
     let (answer, attempts) = (&seen.service.copies[0], &seen.service.attempts);
     let state = if scene.fault == Some(Fault::Absence) { "is away" } else { "does not answer" };
     let (before, after) = attempts.split_at(attempts.partition_point(|it| *it <= answer.at_ns));
-    let goes_on = !answer.is_success && after.last().is_some_and(|it| it - answer.at_ns > AFTERMATH.as_nanos() as u64 / 2);
+    let goes_on = !answer.is_success
+        && after.last().is_some_and(|it| it - answer.at_ns > AFTERMATH.as_nanos() as u64 / 2);
     let (checker, words) = match () {
         () if !is_a_store && goes_on && (answer.has_timed_out || after.len() >= MANY_ATTEMPTS) => {
             let [before, after] = [before.len(), after.len()];
             let end = if answer.has_timed_out { "its client has gone" } else { "it has failed" };
-            ("too-many-retries", format!("calls it {before} times, and {after} more in the {} s after {end}", AFTERMATH.as_secs()))
+            (
+                "too-many-retries",
+                format!(
+                    "calls it {before} times, and {after} more in the {} s after {end}",
+                    AFTERMATH.as_secs()
+                ),
+            )
         }
-        () if !is_a_store && before.len() >= MANY_ATTEMPTS => ("too-many-retries", format!("calls it {} times for one request", before.len())),
-        () if answer.has_timed_out => ("no-timeout", format!("has not given up after {}", seconds(answer.took_ns()))),
+        () if !is_a_store && before.len() >= MANY_ATTEMPTS => {
+            ("too-many-retries", format!("calls it {} times for one request", before.len()))
+        }
+        () if answer.has_timed_out => {
+            ("no-timeout", format!("has not given up after {}", seconds(answer.took_ns())))
+        }
         () => return Ok(Vec::new()),
     };
     let calm = judge.see(&scene.spared())?;
     // A health check or a poller calls it too, and may be all that was counted. One that calls it once, to deliver
     // something, calls again and again while it is away.
-    let (first, later) = calm.events.iter().filter(|it| it.peer == *peer).partition::<Vec<_>, _>(|it| it.at_ns <= calm.answers[0].at_ns);
+    let (first, later) = calm
+        .events
+        .iter()
+        .filter(|it| it.peer == *peer)
+        .partition::<Vec<_>, _>(|it| it.at_ns <= calm.answers[0].at_ns);
     let own = &judge.rehearsal().parts[scene.requests[0].step].own;
     let are_known = first.iter().all(|call| own.iter().any(|it| it.shape() == call.shape()));
     let are_its_own = later.is_empty() && are_known && attempts.len() >= 2 * first.len();
-    let checker = Some(checker).filter(|it| (*it == "no-timeout" || are_its_own) && calm.answers[0].is_served());
+    let checker =
+        Some(checker).filter(|it| (*it == "no-timeout" || are_its_own) && calm.answers[0].is_served());
     let sentence = format!("while `{server}` {state}, `{name}` {words}");
     Ok(Vec::from_iter(checker.map(|checker| Alarm::degraded(scene, checker, server, sentence))))
+}
+
+/// For the scene in which `server` has left the calls of several requests unanswered.
+fn judge_silence(
+    judge: &Judge<'_>,
+    (scene, seen): (&Scene, &Observation),
+    server: &str,
+    is_a_store: bool,
+) -> Asked<Option<Alarm>> {
+    let calls =
+        if seen.service.hits == 1 { "a call".to_owned() } else { format!("{} calls", seen.service.hits) };
+    let occasion = format!("`{server}` has left {calls} of `{}` unanswered", judge.name_of(scene));
+    let advice = "give the call a timeout, and give back what it holds when that is up.";
+    // Few clients of a cache have a timeout unless they are told to, so that is only a warning.
+    let broken = if is_a_store { None } else { judge.breakdown(scene, occasion, advice)? };
+    if broken.is_some() { Ok(broken) } else { stall(judge, (scene, seen), server) }
 }
 
 /// For the scene in which a call of a job is held while its lease ends. The worker was still waiting for that call if
@@ -106,8 +144,11 @@ pub(super) fn job_without_a_timeout(judge: &Judge<'_>, scene: &Scene) -> Asked<O
     if !has_waited || seen.held_s < AN_HOUR.as_secs() || !rehearsal.is_to_a_dependency(call) {
         return Ok(None);
     }
-    let ([worker, server], name) = ([call.actor, server].map(|it| &judge.setting.machines[it]), judge.name_of(&scene));
-    let sentence = format!("while `{server}` does not answer the job of `{name}`, `{worker}` has not given up after an hour");
+    let ([worker, server], name) =
+        ([call.actor, server].map(|it| &judge.setting.machines[it]), judge.name_of(&scene));
+    let sentence = format!(
+        "while `{server}` does not answer the job of `{name}`, `{worker}` has not given up after an hour"
+    );
     Ok(Some(Alarm::degraded(&scene, "no-timeout", &format!("{server} in {worker}"), sentence)))
 }
 
@@ -122,7 +163,12 @@ fn stall(judge: &Judge<'_>, (scene, seen): (&Scene, &Observation), server: &str)
     let stalled = if gives_up { judge.stalled_bystander(scene, least_ns)? } else { None };
     let Some((read, effect)) = stalled else { return Ok(None) };
     let (name, how) = (judge.name_of(scene), if holds { " inside a transaction" } else { "" });
-    let waiting = if hits == 1 && !holds { format!("one `{name}` waits") } else { format!("{} `{name}` wait", seen.service.copies.len()) };
-    let sentence = format!("while {waiting} for `{server}`{how}, `{read}` {effect}, although it does not need that");
+    let waiting = if hits == 1 && !holds {
+        format!("one `{name}` waits")
+    } else {
+        format!("{} `{name}` wait", seen.service.copies.len())
+    };
+    let sentence =
+        format!("while {waiting} for `{server}`{how}, `{read}` {effect}, although it does not need that");
     Ok(Some(Alarm::degraded(scene, "stalled-bystander", server, sentence)))
 }
