@@ -2,15 +2,11 @@
 //! missing is named in one message, and not by many failures. It builds in a moment:
 //! `cargo test -p all-prerequisites`.
 
-use std::env;
 use std::path::Path;
 use std::process::{Command, Stdio};
 
-/// Programs that tests look up in `PATH`, and their packages in Debian.
-const IN_PATH: [(&str, &str); 4] =
-    [("chromium", "chromium"), ("curl", "curl"), ("gdb", "gdb"), ("kill", "procps")];
-
-/// The same for tests that set `PATH` themselves, so that their results do not depend on the caller's.
+/// Programs, and their packages in Debian. Tests set `PATH` themselves, so that their results do not depend on the
+/// caller's.
 const IN_USR_BIN: [(&str, &str); 10] = [
     ("bash", "bash"),
     ("cc", "gcc"),
@@ -71,17 +67,12 @@ impl Trial {
 
 #[test]
 fn this_host_has_what_the_tests_need() {
-    let callers = env::var("PATH").unwrap_or_default();
+    let is_missing =
+        |program: &str| !["/usr/bin", "/bin"].iter().any(|at| Path::new(at).join(program).is_file());
     let (mut complaints, mut packages) = (Vec::new(), Vec::new());
-    for (programs, path, place) in
-        [(&IN_PATH[..], &*callers, "PATH"), (&IN_USR_BIN[..], "/usr/bin:/bin", "/usr/bin")]
-    {
-        for (program, package) in programs {
-            if !path.split(':').any(|directory| Path::new(directory).join(program).is_file()) {
-                complaints.push(format!("`{program}` in {place}"));
-                packages.push(*package);
-            }
-        }
+    for (program, package) in IN_USR_BIN.into_iter().filter(|(program, _)| is_missing(program)) {
+        complaints.push(format!("`{program}` in /usr/bin"));
+        packages.push(package);
     }
     complaints.extend(Trial::all().iter().filter_map(Trial::complaint));
     packages.sort_unstable();

@@ -3,6 +3,7 @@
 use crate::client::Client;
 use crate::wire::Request;
 use crate::{ports, wait};
+use rustix::process::{Pid, Signal, kill_process};
 use serde_json::Value;
 use std::collections::BTreeMap;
 use std::fs::{File, OpenOptions};
@@ -114,9 +115,7 @@ impl NodeProcess {
     /// If it does not run, or does not end.
     pub fn terminate(&mut self) -> ExitStatus {
         let mut child = self.child.take().expect("a running node");
-        // The shell's `kill`: the standard library sends no signal but the last one.
-        let asked = Command::new("kill").args(["-TERM", &child.id().to_string()]).status();
-        assert!(asked.is_ok_and(|status| status.success()), "cannot send SIGTERM");
+        kill_process(Pid::from_child(&child), Signal::TERM).expect("SIGTERM is sent");
         let ended = wait::holds_within(wait::LONG, || child.try_wait().expect("its status").is_some());
         let status = kill_now(&mut child);
         assert!(ended, "{} did not end on SIGTERM:\n{}", self.api, self.log());
@@ -141,8 +140,7 @@ impl NodeProcess {
     /// If it does not run.
     pub fn hang_up(&self) {
         let child = self.child.as_ref().expect("a running node");
-        let told = Command::new("kill").args(["-HUP", &child.id().to_string()]).status();
-        assert!(told.is_ok_and(|status| status.success()), "cannot send SIGHUP");
+        kill_process(Pid::from_child(child), Signal::HUP).expect("SIGHUP is sent");
     }
 
     /// Waits until it says that it is ready.

@@ -175,10 +175,10 @@ fn drive(
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::Silent;
     use reports::model::{LoadConsistency, LoadReport};
 
     #[test]
+    #[cfg(feature = "second-tier")]
     fn a_node_alone_answers_the_scenario_in_every_mode() {
         let folder = tempfile::tempdir().expect("a temporary directory");
         let scenario = write_scenario(folder.path()).expect("it can be written");
@@ -190,7 +190,7 @@ mod tests {
                 request_timeout_seconds: 30.0,
                 ..options(&scenario)
             };
-            let stage = drive(served, options, &Silent).expect("the node starts");
+            let stage = drive(served, options, &crate::Silent).expect("the node starts");
             let step = &stage.load.steps[0];
             assert_eq!((step.offered, step.ok), (20, 20), "{}: {:?}", stage.name, step.errors);
         }

@@ -191,6 +191,7 @@ fn a_cancelled_ladder_returns_what_ran() {
 }
 
 #[test]
+#[cfg(feature = "second-tier")]
 fn two_generators_share_a_load() {
     let target = Server::start(Behaviour::default());
     let directory = tempfile::tempdir().expect("a temporary directory");

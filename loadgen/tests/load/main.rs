@@ -3,6 +3,10 @@
 //! Runs in one process go one after the other. So a test that mostly waits starts the program instead, and waits side
 //! by side with the others.
 #![allow(clippy::disallowed_methods, reason = "runs outside the simulation")]
+#![cfg_attr(
+    not(feature = "second-tier"),
+    allow(dead_code, unused_imports, reason = "the second tier uses them")
+)]
 
 mod against_axum;
 mod echo;

@@ -4,6 +4,7 @@ use crate::strangers::Stranger;
 use crate::stub::{Behaviour, Server};
 use crate::{LOADGEN, nobody};
 use reports::model::Validity;
+use rustix::process::{Pid, Signal, kill_process};
 use std::io::{BufRead, BufReader, Read};
 use std::process::{Command, Stdio};
 use std::time::Duration;
@@ -27,11 +28,11 @@ fn sigterm_ends_a_run_with_its_report() {
     let mut said = BufReader::new(program.stderr.take().expect("it is a pipe"));
     let mut line = String::new();
     said.read_line(&mut line).expect("it says how latency counts before it begins");
-    let sent = Command::new("kill").args(["-TERM", &program.id().to_string()]).status();
+    let sent = kill_process(Pid::from_child(&program), Signal::TERM);
     // A pipe that is full would stop it.
     said.read_to_string(&mut line).expect("text");
     let status = program.wait().expect("it was started");
-    assert!(sent.is_ok_and(|sent| sent.success()) && status.code().is_some(), "{status}: {line}");
+    assert!(sent.is_ok() && status.code().is_some(), "{status}: {line}");
     let report = std::fs::read(&json).expect("the report");
     assert!(reports::json::from_bytes(&report).expect("a report").interrupted);
 }
@@ -83,7 +84,7 @@ fn ctrl_c_ends_a_setup_at_once_and_sends_no_teardown() {
     let mut command = load(&stranger.url, 1_024, &["--rps", "20", "--scenario"]);
     let program = command.arg(&scenario).spawn().expect("the program can be started");
     stranger.seen.recv().expect("the setup begins");
-    Command::new("kill").args(["-INT", &program.id().to_string()]).status().expect("kill runs");
+    kill_process(Pid::from_child(&program), Signal::INT).expect("it runs");
     let output = program.wait_with_output().expect("it was started");
     assert_eq!((output.status.code(), stranger.seen.try_iter().count()), (Some(2), 0), "{output:?}");
 }

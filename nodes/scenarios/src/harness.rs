@@ -50,6 +50,7 @@ pub fn program() -> Program {
     let all = scenarios().into_iter().map(|scenario| Arc::new(Cluster(scenario)) as _).collect();
     let mut program = Program::new("storm", env!("CARGO_MANIFEST_DIR"), Target::Bin("storm"), all);
     (program.features, program.alias) = ("sim", Some("cargo storm"));
+    program.test_features = "tests/second-tier,sim-tests/second-tier";
     (program.default, program.suites) = (Some(MAIN), &SUITES);
     program
 }
@@ -156,6 +157,7 @@ impl seedstorm::Scenario for Cluster {
 
 #[cfg(test)]
 #[allow(clippy::disallowed_methods, reason = "it reads what a campaign leaves, outside the simulation")]
+#[cfg_attr(not(feature = "second-tier"), allow(unused_imports, reason = "the second tier uses them"))]
 mod tests {
     use super::*;
     use reports::model::SimulationReport;
@@ -178,6 +180,7 @@ mod tests {
     }
 
     #[test]
+    #[cfg(feature = "second-tier")]
     fn a_failure_leaves_its_smallest_case() {
         let (directory, scenario) = (tempfile::tempdir().unwrap(), Scenario::named("storm").unwrap());
         let mut plan = scenario.plan(3);

@@ -108,6 +108,7 @@ pub struct End<'a> {
     pub machine: &'a str,
     pub program: String,
     pub started_ns: u64,
+    #[cfg(supported)]
     pub exit: &'a crate::Exit,
     /// Another process has started it, and not the scenario.
     pub is_child: bool,

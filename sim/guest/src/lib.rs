@@ -40,12 +40,14 @@
 //! | `abi` | Linux's structures and errors |
 //!
 //! Each uses only those below it, apart from the second row, which all may use. Programs run only on x86-64 Linux with
-//! glibc.
+//! glibc, and with the default feature `programs`. In any other build, `absent` answers for them.
 #![cfg_attr(not(supported), allow(dead_code))]
 #![allow(clippy::disallowed_methods, reason = "it stands between the simulation and the host")]
 
 #[cfg(supported)]
 mod abi;
+#[cfg(not(supported))]
+mod absent;
 #[cfg(supported)]
 mod calls;
 #[cfg(supported)]
@@ -86,6 +88,7 @@ pub mod spins;
 mod stalls;
 #[doc(hidden)]
 pub mod starts;
+#[cfg(supported)]
 #[doc(hidden)]
 pub mod tap;
 #[cfg(supported)]
@@ -105,6 +108,9 @@ pub mod work;
 
 #[cfg(supported)]
 pub use abi::Fault;
+#[cfg(not(supported))]
+#[doc(hidden)]
+pub use absent::{census, repeat_process_ids, sites};
 #[cfg(supported)]
 pub use exit::{Crash, Exit};
 pub use export::copy_out;

@@ -1,5 +1,5 @@
-//! The command line for any Seedstorm scenario. With the feature `sim`, one line in `examples/storm.rs` gives it to the
-//! `#[seedstorm::test]` scenarios of a crate:
+//! The command line for any Seedstorm scenario. With the feature `sim`, or `sim-rt` if no stock program runs, one line
+//! in `examples/storm.rs` gives it to the `#[seedstorm::test]` scenarios of a crate:
 //!
 //! ```text
 //! seedstorm_runner::main!("../tests/visits.rs");
@@ -26,39 +26,39 @@
 #![allow(clippy::disallowed_methods, reason = "runs around simulations, on the real machine")]
 #![deny(clippy::print_stdout, clippy::print_stderr, reason = "the console's macros survive a closed pipe")]
 
-#[cfg(feature = "sim")]
+#[cfg(feature = "sim-rt")]
 mod cases;
 pub mod check;
-#[cfg(feature = "sim")]
+#[cfg(feature = "sim-rt")]
 pub mod cli;
-#[cfg(feature = "sim")]
+#[cfg(feature = "sim-rt")]
 mod coverage;
-#[cfg(feature = "sim")]
+#[cfg(feature = "sim-rt")]
 pub mod debug;
-#[cfg(feature = "sim")]
+#[cfg(feature = "sim-rt")]
 mod entry;
-#[cfg(all(test, feature = "sim"))]
+#[cfg(all(test, feature = "sim-rt"))]
 mod fixture;
-#[cfg(feature = "sim")]
+#[cfg(feature = "sim-rt")]
 pub mod job;
-#[cfg(feature = "sim")]
+#[cfg(feature = "sim-rt")]
 pub mod memory;
 pub mod merge;
-#[cfg(feature = "sim")]
+#[cfg(feature = "sim-rt")]
 pub mod mutants;
-#[cfg(feature = "sim")]
+#[cfg(feature = "sim-rt")]
 mod progress;
-#[cfg(feature = "sim")]
+#[cfg(feature = "sim-rt")]
 #[doc(hidden)]
 pub use progress::Waiting;
-#[cfg(feature = "sim")]
+#[cfg(feature = "sim-rt")]
 pub mod queue;
 pub mod report_files;
 mod stale;
 pub mod usage;
 
-#[cfg(feature = "sim")]
+#[cfg(feature = "sim-rt")]
 pub use entry::{__main_of_tests, main};
-#[cfg(feature = "sim")]
+#[cfg(feature = "sim-rt")]
 #[doc(hidden)]
 pub use seedstorm as __seedstorm;

@@ -11,7 +11,7 @@ use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 use std::{fs, io};
 
-#[cfg(feature = "sim")]
+#[cfg(feature = "sim-rt")]
 pub(crate) const EXAMPLES: &str = "\
   storm sweep --seeds 10000 --shard 1/2 --out one      on one machine
   storm sweep --seeds 10000 --shard 2/2 --out two      on another one

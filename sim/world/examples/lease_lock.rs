@@ -140,6 +140,7 @@ fn only_the_bug_is_caught(seeds: u64) -> bool {
 
 /// `.ci/nightly` runs the program itself, with all of its seeds.
 #[test]
+#[cfg(feature = "second-tier")]
 fn the_bug_is_caught_and_nothing_else() {
     assert!(only_the_bug_is_caught(10));
 }

@@ -34,8 +34,13 @@
 //!
 //! Newcomers start with [`mod@run`]; `docs/tutorial.md` walks through an example.
 //!
-//! Empty without the feature `sim`.
-#![cfg(feature = "sim")]
+//! The feature `sim` has all of this. `sim-rt` is for services on `rt`: it compiles sooner, because it leaves out stock
+//! programs, and a seed has the same history with either. Without both, this crate is empty.
+#![cfg(feature = "sim-rt")]
+#![cfg_attr(
+    not(feature = "sim"),
+    allow(dead_code, unused_imports, reason = "some of it serves only stock programs")
+)]
 
 pub mod artifacts;
 pub mod atlas;

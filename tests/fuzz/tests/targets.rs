@@ -1,29 +1,37 @@
 //! Every decoder with its corpus, and with some thousand inputs made of that: the same ones each time.
 
 use fuzz::{Target, corpus, targets};
+use std::ops::Range;
 
 /// Counts what decoders ask for.
 #[cfg(feature = "sim")]
 #[global_allocator]
 static ALLOCATOR: rt::profile::CountingAllocator = rt::profile::CountingAllocator;
 
-/// Inputs for each decoder, beside its corpus. `fuzz --inputs` gives more.
-const INPUTS: u64 = 10_000;
-
 #[track_caller]
-fn check(name: &str) {
+fn check(name: &str, inputs: Range<u64>) {
     let Some(target) = Target::named(name) else { panic!("there is no target {name}") };
     let corpus = corpus::all(target).unwrap();
     assert!(!corpus.is_empty(), "{name} has neither seeds nor files in its corpus");
     corpus.iter().for_each(|input| target.feed(input));
-    corpus::feed(target, &corpus, 0..INPUTS);
+    corpus::feed(target, &corpus, inputs);
 }
 
 macro_rules! each {
-    ($($name:ident)+) => {
-        $(#[test]
-        fn $name() {
-            check(stringify!($name));
+    ($($(#[$condition:meta])? $name:ident)+) => {
+        $($(#[$condition])?
+        mod $name {
+            #[test]
+            fn first_inputs() {
+                super::check(stringify!($name), 0..1_000);
+            }
+
+            /// `fuzz --inputs` gives still more.
+            #[test]
+            #[cfg(feature = "second-tier")]
+            fn further_inputs() {
+                super::check(stringify!($name), 1_000..10_000);
+            }
         })+
 
         const TESTED: &[&str] = &[$(stringify!($name)),+];
@@ -41,23 +49,13 @@ each! {
     image_name image_accounts image_archive
     http_answer data_file curl_command har_file postman_collection imported_flow http_traffic
     connection dialogue crash_output
-}
-
-#[cfg(feature = "sim")]
-#[test]
-fn plan() {
-    check("plan");
-}
-
-#[cfg(feature = "sim")]
-#[test]
-fn request() {
-    check("request");
+    #[cfg(feature = "sim")] plan
+    #[cfg(feature = "sim")] request
 }
 
 #[test]
 fn no_decoder_and_no_file_is_forgotten() {
-    let is_tested = |name: &str| TESTED.contains(&name) || ["plan", "request"].contains(&name);
+    let is_tested = |name: &str| TESTED.contains(&name);
     let programs = include_str!("../libfuzzer/Cargo.toml");
     for target in targets() {
         assert!(is_tested(target.name), "{} has no test here", target.name);

@@ -160,6 +160,7 @@ fn parts_of_two_clusters_are_not_mixed() {
 }
 
 #[test]
+#[cfg(feature = "second-tier")]
 fn parts_are_for_those_who_may_have_them_and_read_them() {
     let site = Site::start(ListenerProfile::Unified);
     every_group_is_had_from_those_who_have_it(&site);

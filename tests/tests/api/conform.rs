@@ -42,6 +42,7 @@ fn is_always_refused(part: &str) -> bool {
 }
 
 #[test]
+#[cfg(feature = "second-tier")]
 fn everything_documented_is_answered_as_documented() {
     let (site, document) = (Site::start(ListenerProfile::Unified), document());
     let (mut coverage, mut carried_out) = (Coverage::new(&document), Coverage::new(&document));

@@ -225,6 +225,7 @@ fn who_announces_much_and_sends_nothing_holds_up_nobody(address: &str) {
 }
 
 #[test]
+#[cfg(feature = "second-tier")]
 fn the_byte_protocol_serves_and_stands_what_is_sent_to_it() {
     let (site, addresses) = peers();
     // First of all, as it counts the documents that there are.

@@ -27,6 +27,10 @@
 //! | `upgraded` | retries of what an older version took in |
 
 #![allow(clippy::disallowed_methods, reason = "tests look at real nodes from the outside")]
+#![cfg_attr(
+    not(feature = "second-tier"),
+    allow(dead_code, unused_imports, reason = "the second tier uses them")
+)]
 
 mod abuse;
 mod analytics;

@@ -2,6 +2,7 @@
 
 use super::STORM;
 use reports::model::{Report, SeedResult, SeedVerdict};
+use rustix::process::{Pid, Signal, kill_process_group};
 use std::os::unix::process::CommandExt;
 use std::process::{Command, Stdio};
 use std::time::{Duration, Instant};
@@ -36,6 +37,7 @@ fn seed(report: &Report, number: u64) -> &SeedResult {
 }
 
 #[test]
+#[cfg(feature = "second-tier")]
 fn what_a_seed_does_wrong_costs_that_seed_alone() {
     // A healthy seed takes under a second. A host that is too busy for one limit gets the next.
     let run = |limit| {
@@ -70,6 +72,7 @@ fn what_a_seed_does_wrong_costs_that_seed_alone() {
 }
 
 #[test]
+#[cfg(feature = "second-tier")]
 fn a_violation_outlives_the_worker_that_saves_it() {
     let (code, screen, report) = sweep("violate:2", &["--no-shrink"]);
     assert_eq!(code, 1, "{screen}");
@@ -79,6 +82,7 @@ fn a_violation_outlives_the_worker_that_saves_it() {
 }
 
 #[test]
+#[cfg(feature = "second-tier")]
 fn a_campaign_by_time_ends_in_time() {
     let run = |seconds: u64| {
         let (began, folder) = (Instant::now(), tempfile::tempdir().unwrap());
@@ -124,7 +128,7 @@ fn ctrl_c_in_a_terminal_is_no_fault_of_the_seeds_under_way() {
         std::fs::read(format!("/proc/{pid}/cmdline")).is_ok_and(|line| line.ends_with(b"worker\0"))
     };
     assert!(wait::holds_within(Duration::from_secs(60), || children(id).iter().any(is_worker)));
-    assert!(Command::new("kill").args(["-INT", "--", &format!("-{id}")]).status().unwrap().success());
+    kill_process_group(Pid::from_child(&campaign), Signal::INT).unwrap();
     let ended = campaign.wait_with_output().unwrap();
     let screen = String::from_utf8(ended.stdout).unwrap();
     assert!(screen.contains("no seed was checked") && !screen.contains("harness fault"), "{screen}");

@@ -21,6 +21,7 @@ fn campaign(folder: &Path, faults: &str, sabotage: &str) -> (Option<i32>, String
 }
 
 #[test]
+#[cfg(feature = "second-tier")]
 fn what_failed_runs_again_until_it_holds_and_ever_after() {
     let folder = tempfile::tempdir().unwrap();
     let folder = folder.path();

@@ -21,6 +21,10 @@
 //! | `test_client` | MetricStream's validator, against servers that keep their word and ones that do not |
 
 #![allow(clippy::disallowed_methods, reason = "tests look at real nodes from the outside")]
+#![cfg_attr(
+    not(feature = "second-tier"),
+    allow(dead_code, unused_imports, reason = "the second tier uses them")
+)]
 
 #[cfg(feature = "sim")]
 mod campaign;

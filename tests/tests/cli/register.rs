@@ -140,6 +140,7 @@ mod simulated {
     }
 
     #[test]
+    #[cfg(feature = "second-tier")]
     fn the_other_bug_is_found_too() {
         let found = register(&["--bug", "no-write-back"]);
         assert_eq!(found.code, Some(1), "{found:?}");

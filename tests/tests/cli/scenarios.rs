@@ -20,6 +20,7 @@ fn drive(cluster: &Cluster, scenario: &str, more: &[&str]) -> Finished {
 }
 
 #[test]
+#[cfg(feature = "second-tier")]
 fn every_system_answers_as_its_scenario_expects() {
     let folder = tempfile::tempdir().unwrap();
     let options = EmbeddedOptions { data: folder.path().join("data"), ..EmbeddedOptions::default() };

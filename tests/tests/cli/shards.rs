@@ -40,6 +40,7 @@ fn histories(simulation: &SimulationReport) -> Vec<(u64, &str)> {
 }
 
 #[test]
+#[cfg(feature = "second-tier")]
 fn shards_merge_into_what_one_sweep_says() {
     let folder = tempfile::tempdir().unwrap();
     let (code, whole) = sweep(folder.path(), None);

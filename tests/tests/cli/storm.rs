@@ -56,6 +56,7 @@ fn a_full_disk_takes_no_verdict_away() {
 }
 
 #[test]
+#[cfg(feature = "second-tier")]
 fn a_violation_outlasts_a_full_disk() {
     let folder = tempfile::tempdir().unwrap();
     // This program does not count memory, which breaks a law wherever it is bounded.
@@ -68,6 +69,7 @@ fn a_violation_outlasts_a_full_disk() {
 }
 
 #[test]
+#[cfg(feature = "second-tier")]
 fn a_reader_that_has_gone_changes_no_exit_code() {
     let folder = tempfile::tempdir().unwrap();
     let out = folder.path().display().to_string();
@@ -122,6 +124,7 @@ fault = [
 "#;
 
 #[test]
+#[cfg(feature = "second-tier")]
 fn a_case_that_fails_becomes_a_small_one_that_fails_alike() {
     let folder = tempfile::tempdir().unwrap();
     let held = storm(&["shrink", &file(&folder, "held.toml", SHORT_PLAN), "--for", "1h"]);
@@ -139,6 +142,7 @@ fn a_case_that_fails_becomes_a_small_one_that_fails_alike() {
 }
 
 #[test]
+#[cfg(feature = "second-tier")]
 fn a_case_that_fails_is_explained() {
     let folder = tempfile::tempdir().unwrap();
     let held = storm(&["explain", &file(&folder, "held.toml", SHORT_PLAN), "--for", "1h", "--no-shrink"]);
@@ -174,6 +178,7 @@ fn a_run_stands_still_and_shows_how_everything_is() {
 }
 
 #[test]
+#[cfg(feature = "second-tier")]
 fn a_plan_goes_through_both_worlds() {
     let folder = tempfile::tempdir().unwrap();
     let page = file(&folder, "both.html", "");
@@ -293,6 +298,7 @@ fn small_main_job() -> (Finished, Report) {
 }
 
 #[test]
+#[cfg(feature = "second-tier")]
 fn the_main_job_in_small() {
     let (finished, report) = small_main_job();
     let verdict = Verdict::of(&report);

@@ -110,6 +110,7 @@ fn greet(peer: &str, shown: u64) -> (Option<u64>, Result<(), String>) {
 }
 
 #[test]
+#[cfg(feature = "second-tier")]
 fn a_new_cluster_begins_with_what_a_serving_one_had_acknowledged() {
     let folder = tempfile::tempdir().unwrap();
     let config = folder.path().join("node.toml");

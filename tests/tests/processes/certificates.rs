@@ -279,6 +279,7 @@ fn certificates_change_while_everybody_works(runtime: &Runtime, fleet: &Fleet, f
 }
 
 #[test]
+#[cfg(feature = "second-tier")]
 fn a_cluster_with_certificates_serves_those_who_belong_to_it() {
     let folder = tempfile::tempdir().unwrap();
     let runtime = runtime();

@@ -66,6 +66,7 @@ fn largest_batch() -> Vec<u8> {
 }
 
 #[test]
+#[cfg(feature = "second-tier")]
 fn a_node_with_little_memory_stands_hostile_clients() {
     let folder = tempfile::tempdir().unwrap();
     let (peer, distri) = (ports::free_address(), ports::free_address());
@@ -120,6 +121,7 @@ fn add_documents(api: &str) {
 }
 
 #[test]
+#[cfg(feature = "second-tier")]
 fn a_node_with_little_memory_refuses_more_data_than_it_can_hold() {
     let folder = tempfile::tempdir().unwrap();
     let mut node = node(folder.path(), "filled", &ports::free_address(), "");

@@ -54,6 +54,7 @@ fn newcomer(members: &Value, folder: &Path) -> NodeProcess {
 }
 
 #[test]
+#[cfg(feature = "second-tier")]
 fn a_worker_joins_while_writers_work_and_leaves_again() {
     let folder = tempfile::tempdir().unwrap();
     let mut fleet = Fleet::new(NODE, folder.path(), 3);

@@ -44,6 +44,7 @@ pub fn leading_worker(fleet: &Fleet, round: usize) -> usize {
 }
 
 #[test]
+#[cfg(feature = "second-tier")]
 fn nothing_acknowledged_is_lost_however_nodes_end() {
     let folder = tempfile::tempdir().unwrap();
     let mut fleet = Fleet::new(NODE, folder.path(), 3);

@@ -19,6 +19,10 @@
 //! | `writers` | the stream of writes, and the account of what became of each |
 
 #![allow(clippy::disallowed_methods, reason = "tests look at real nodes from the outside")]
+#![cfg_attr(
+    not(feature = "second-tier"),
+    allow(dead_code, unused_imports, reason = "the second tier uses them")
+)]
 
 mod backup;
 mod certificates;

@@ -11,6 +11,7 @@ use tests::process::{Fleet, run};
 const TEST_CLIENT: &str = env!("CARGO_BIN_EXE_test-client-under-test");
 
 #[test]
+#[cfg(feature = "second-tier")]
 fn every_batch_is_counted_once_while_leaders_die() {
     let folder = tempfile::tempdir().unwrap();
     let metrics = folder.path().display().to_string();

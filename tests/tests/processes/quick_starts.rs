@@ -80,6 +80,7 @@ impl Drop for Killed {
 }
 
 #[test]
+#[cfg(feature = "second-tier")]
 fn every_quick_start_works_as_written() {
     for app in apps::APPS {
         let folder = tempfile::tempdir().unwrap();
@@ -122,6 +123,7 @@ fn processes(profile: ListenerProfile, folder: &Path) -> Vec<NodeProcess> {
 }
 
 #[test]
+#[cfg(feature = "second-tier")]
 fn every_quick_start_goes_on_while_leaders_are_killed() {
     for app in apps::APPS {
         let profile: ListenerProfile = app.name.parse().unwrap();

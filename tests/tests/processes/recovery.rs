@@ -34,6 +34,7 @@ fn record(node: &NodeProcess, series: usize, round: u32) -> Option<u16> {
 }
 
 #[test]
+#[cfg(feature = "second-tier")]
 fn what_is_left_after_a_lost_quorum_goes_on_by_the_operators_command_only() {
     let folder = tempfile::tempdir().unwrap();
     let mut fleet = Fleet::new(NODE, folder.path(), 3);

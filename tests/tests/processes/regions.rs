@@ -52,6 +52,7 @@ fn is_spread(fleet: &Fleet) -> bool {
 }
 
 #[test]
+#[cfg(feature = "second-tier")]
 fn a_region_dies_and_writers_go_on() {
     let folder = tempfile::tempdir().unwrap();
     let mut fleet = Fleet::in_regions(NODE, folder.path(), &REGIONS);

@@ -3,6 +3,8 @@
 use super::NODE;
 use reports::model::{Gauge, LoadReport, NewLeader};
 use reports::verdict::consistency_held;
+#[cfg(target_os = "linux")]
+use rustix::process::{Pid, Signal, kill_process};
 use std::fs;
 use std::os::unix::fs::PermissionsExt;
 #[cfg(target_os = "linux")]
@@ -37,6 +39,7 @@ fn assert_nothing_lost(finished: &Finished, load: &LoadReport) {
 }
 
 #[test]
+#[cfg(feature = "second-tier")]
 fn faults_of_processes_are_told_one_by_one() {
     let faults =
         ["at 2s crash @leader for 1s", "at 6s pause @leader for 2s", "at 11s terminate control for 500ms"];
@@ -62,6 +65,7 @@ fn faults_of_processes_are_told_one_by_one() {
 }
 
 #[test]
+#[cfg(feature = "second-tier")]
 fn links_between_processes_are_cut() {
     let faults = [
         "at 2s isolate @leader for 3s",
@@ -77,6 +81,7 @@ fn links_between_processes_are_cut() {
 
 #[cfg(target_os = "linux")]
 #[test]
+#[cfg(feature = "second-tier")]
 fn disks_and_clocks_of_processes_misbehave() {
     let faults = [
         "at 1s slow_disk worker-1 by 150ms",
@@ -95,6 +100,7 @@ fn disks_and_clocks_of_processes_misbehave() {
 }
 
 #[test]
+#[cfg(feature = "second-tier")]
 fn a_lost_write_fails_the_run() {
     let folder = tempfile::tempdir().unwrap();
     // A node that forgets everything when it starts.
@@ -147,6 +153,7 @@ fn a_generator_that_is_killed_leaves_no_node_behind() {
 
 #[cfg(target_os = "linux")]
 #[test]
+#[cfg(feature = "second-tier")]
 fn ctrl_c_leaves_a_report_though_the_nodes_hear_it_too() {
     let (folder, elsewhere) = (tempfile::tempdir().unwrap(), tempfile::tempdir().unwrap());
     let json = elsewhere.path().join("load.json").display().to_string();
@@ -159,12 +166,13 @@ fn ctrl_c_leaves_a_report_though_the_nodes_hear_it_too() {
     // A terminal sends it to all of them.
     let mut everybody = nodes_of(folder.path());
     everybody.push(generator.id().to_string());
-    let sent = Command::new("kill").arg("-INT").args(&everybody).status();
+    let interrupt = |id: &String| kill_process(Pid::from_raw(id.parse().unwrap()).unwrap(), Signal::INT);
+    let sent = everybody.iter().try_for_each(interrupt);
     let has_ended = wait::holds_within(2 * wait::LONG, || generator.try_wait().unwrap().is_some());
     // It has its status already, unless it hangs.
     let _killed = generator.kill();
     let status = generator.wait().unwrap();
-    assert!(is_loaded && sent.unwrap().success() && has_ended, "{status}");
+    assert!(is_loaded && sent.is_ok() && has_ended, "{status}");
     let report = fs::read(&json).unwrap_or_else(|error| panic!("{error}: {status}"));
     let report = reports::json::from_bytes(&report).unwrap();
     let load = report.load.unwrap();

@@ -10,6 +10,10 @@
 //! | [`scenarios`] | the scenarios of `cargo storm`, with their load, faults and judges |
 #![cfg(feature = "sim")]
 #![allow(clippy::disallowed_methods, reason = "tests read real files from outside the simulation")]
+#![cfg_attr(
+    not(feature = "second-tier"),
+    allow(dead_code, unused_imports, reason = "the second tier uses them")
+)]
 
 use sim_tests::stage;
 

@@ -2,6 +2,10 @@
 //!
 //! Runs in one process go one after the other, so each is short. No test depends on a run being on time.
 #![allow(clippy::disallowed_methods, reason = "runs outside the simulation")]
+#![cfg_attr(
+    not(feature = "second-tier"),
+    allow(dead_code, unused_imports, reason = "the second tier uses them")
+)]
 
 mod client;
 mod flows;

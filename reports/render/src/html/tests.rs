@@ -320,6 +320,7 @@ fn distort(timeline: &mut Timeline, odd: f64, end_too: bool) {
 }
 
 #[test]
+#[cfg(feature = "second-tier")]
 fn a_large_campaign_stays_a_page_that_opens() {
     let mut report = sample::report();
     let simulation = report.simulation.as_mut().unwrap();

@@ -34,6 +34,7 @@ fn times_that_make_no_sense_do_not_panic() {
 }
 
 #[test]
+#[cfg(feature = "second-tier")]
 fn a_hundred_thousand_operations_are_judged_quickly() {
     let mut story = Story::new();
     let mut values = Vec::new();

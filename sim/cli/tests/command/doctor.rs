@@ -72,6 +72,7 @@ fn the_hard_limit_of_open_files_is_what_counts() {
 }
 
 #[test]
+#[cfg(feature = "second-tier")]
 fn cargo_is_asked_whether_the_flag_reaches_the_compiler() {
     let sandbox = Sandbox::new();
     sandbox.write("Cargo.toml", "[workspace]\n");

@@ -338,6 +338,7 @@ paths:
 ";
 
 #[test]
+#[cfg(feature = "second-tier")]
 fn a_draft_passes_a_stack_that_counts_on_restart_and_fails_one_that_serves_no_more() {
     let compose = "services:
       web:

@@ -2,7 +2,12 @@
 
 #![cfg(target_os = "linux")]
 #![allow(clippy::disallowed_methods, reason = "runs outside the simulation")]
+#![cfg_attr(
+    not(feature = "second-tier"),
+    allow(dead_code, unused_imports, reason = "the second tier uses them")
+)]
 
+mod budget;
 mod check;
 mod completions;
 mod docs;
@@ -15,6 +20,7 @@ mod load;
 mod manual;
 mod merge;
 mod real;
+#[cfg(feature = "second-tier")]
 mod reference;
 mod scenario;
 mod server;
@@ -70,7 +76,15 @@ impl Outcome {
     fn of(command: &mut Command) -> Self {
         let output = command.output().unwrap();
         let text = |bytes| String::from_utf8(bytes).unwrap();
-        Self { code: output.status.code(), stdout: text(output.stdout), stderr: text(output.stderr) }
+        let outcome =
+            Self { code: output.status.code(), stdout: text(output.stdout), stderr: text(output.stderr) };
+        budget::charge(command, &outcome);
+        outcome
+    }
+
+    /// Whether the command has ended with an error, and with nothing else.
+    fn is_refusal(&self) -> bool {
+        self.code == Some(2) && self.stderr.starts_with("error: ") && self.stdout.is_empty()
     }
 
     /// The standard output of a command that must have ended with `code`.
@@ -88,7 +102,6 @@ impl Outcome {
 
     #[track_caller]
     fn assert_error(&self, words: &str) {
-        let is_error = self.stderr.starts_with("error: ") && self.stderr.contains(words);
-        assert!(self.code == Some(2) && is_error && self.stdout.is_empty(), "{words:?}: {self:#?}");
+        assert!(self.is_refusal() && self.stderr.contains(words), "{words:?}: {self:#?}");
     }
 }

@@ -146,6 +146,7 @@ command = "echo not today; exit 1"
 }
 
 #[test]
+#[cfg(feature = "second-tier")]
 fn a_lost_write_fails_the_run_and_a_secret_stays_hidden() {
     let (sandbox, data) = (Sandbox::new(), r#"--data $(mktemp -d)""#);
     let machine = format!(
@@ -231,6 +232,7 @@ setup = "grep -q store /etc/app.conf && test $(id -u) = 1000 && echo $(hostname)
 }
 
 #[test]
+#[cfg(feature = "second-tier")]
 fn the_users_own_client_sets_the_pace() {
     let client = r#"import json, os, sys, time, urllib.request
 def call(f, value, method, path):
@@ -332,6 +334,7 @@ fn a_fault_of_a_url_is_undone_however_the_load_ends() {
 }
 
 #[test]
+#[cfg(feature = "second-tier")]
 fn further_workloads_run_beside_the_load() {
     let sandbox = Sandbox::new();
     let more = "[[workload]]\nkind = 'availability'\nprotocol = 'http'\nport = 8080\nmax_outage = '1h'\n\
@@ -359,6 +362,7 @@ http.server.ThreadingHTTPServer.request_queue_size = 512
 http.server.ThreadingHTTPServer(('', 8080), Handler).serve_forever()";
 
 #[test]
+#[cfg(feature = "second-tier")]
 fn a_backlog_that_outlasts_a_fault_fails_and_quick_refusals_only_warn() {
     let judged = |wait: &str| {
         let (sandbox, workload) = (Sandbox::new(), "kind = 'availability'\nprotocol = 'http'\nport = 8080");

@@ -132,6 +132,7 @@ fn resident_bytes() -> Option<u64> {
 #[cfg(test)]
 mod tests {
     use super::{Termination, file_handles, give_way, usage};
+    use rustix::process::{Signal, getpid, kill_process};
     use std::time::Duration;
 
     #[test]
@@ -140,9 +141,7 @@ mod tests {
         let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build().unwrap();
         runtime.block_on(async {
             let mut termination = Termination::listen().unwrap();
-            let asked =
-                std::process::Command::new("kill").args(["-TERM", &std::process::id().to_string()]).status();
-            assert!(asked.unwrap().success());
+            kill_process(getpid(), Signal::TERM).unwrap();
             crate::time::timeout(Duration::from_secs(20), termination.asked()).await.unwrap();
         });
     }

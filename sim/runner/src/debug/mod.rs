@@ -4,11 +4,11 @@
 //! same as without.
 
 mod attach;
-#[cfg(all(target_os = "linux", target_arch = "x86_64", target_env = "gnu"))]
+#[cfg(all(feature = "sim", target_os = "linux", target_arch = "x86_64", target_env = "gnu"))]
 pub(crate) mod gdb;
 
 /// Stands in where no stock program runs.
-#[cfg(not(all(target_os = "linux", target_arch = "x86_64", target_env = "gnu")))]
+#[cfg(not(all(feature = "sim", target_os = "linux", target_arch = "x86_64", target_env = "gnu")))]
 pub(crate) mod gdb {
     pub(crate) fn debug(
         _: &seedstorm::scenario::Selection,
@@ -16,7 +16,9 @@ pub(crate) mod gdb {
         _: (&seedstorm::campaign::record::Record, String),
         _: &super::Wish,
     ) -> anyhow::Result<seedstorm::scenario::Outcome> {
-        anyhow::bail!("stock programs run only on x86-64 Linux with glibc")
+        anyhow::bail!(
+            "--gdb is for stock programs, which need the feature `sim` of seedstorm-runner, and x86-64 Linux with glibc"
+        )
     }
 }
 
@@ -37,6 +39,7 @@ use std::time::Duration;
 const PATIENCE: Duration = Duration::from_secs(365 * 86_400);
 
 /// Which stock program gdb is to get, and when.
+#[cfg_attr(not(feature = "sim"), allow(dead_code, reason = "only gdb reads it"))]
 pub(crate) struct Wish {
     /// `None`: before its first instruction.
     pub(crate) at: Option<Until>,

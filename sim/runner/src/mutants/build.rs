@@ -48,7 +48,7 @@ impl Build<'_> {
     fn cargo_test(&self, suites: &[&str]) -> Command {
         let mut cargo = self.workshop.cargo("test");
         cargo
-            .args(["--features", self.program.features])
+            .args(["--features", self.program.features, "--features", self.program.test_features])
             .args(suites.iter().flat_map(|suite| ["--test", suite]));
         cargo
     }

@@ -9,6 +9,10 @@
 //! | `help` | snapshots of `--help` |
 
 #![allow(clippy::disallowed_methods, reason = "tests look at a program from the outside")]
+#![cfg_attr(
+    not(feature = "second-tier"),
+    allow(dead_code, unused_imports, reason = "the second tier uses them")
+)]
 
 mod campaigns;
 mod failing_test;

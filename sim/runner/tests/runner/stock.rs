@@ -28,6 +28,7 @@ fn kinds(user: &User) -> Vec<&'static str> {
 }
 
 #[test]
+#[cfg(feature = "second-tier")]
 fn a_removed_fsync_is_caught_and_shrinks_to_a_power_loss() {
     let (user, directory) = caught("no_fsync");
     assert_eq!(kinds(&user), ["power_loss"]);
@@ -47,6 +48,7 @@ fn a_removed_fsync_is_caught_and_shrinks_to_a_power_loss() {
 }
 
 #[test]
+#[cfg(feature = "second-tier")]
 fn a_race_between_two_threads_is_caught_and_needs_no_fault() {
     let (user, _) = caught("race");
     // The seed that was shrunk may keep a fault, because its schedule depends on it.
@@ -62,6 +64,7 @@ fn the_mended_service_passes_and_repeats() {
 }
 
 #[test]
+#[cfg(feature = "second-tier")]
 fn every_crash_point_is_tried() {
     let (user, which) = (User::of("stock"), "--seed 1 --faults calm --node server");
     let passed = user.run(&format!("crash-points --scenario sound {which}"), 0);

@@ -1,5 +1,10 @@
 //! What campaigns draw, without any simulation.
 
+#![cfg_attr(
+    not(feature = "second-tier"),
+    allow(dead_code, unused_imports, reason = "the second tier uses them")
+)]
+
 use super::hand::{Hand, magnitude};
 use super::{Site, Survey};
 use crate::techniques::{Joins, Technique};
@@ -148,6 +153,7 @@ fn each_technique_comes_within_35_seeds_and_meets_each_age_and_companion_within_
 }
 
 #[test]
+#[cfg(feature = "second-tier")]
 fn the_kind_the_target_the_moment_the_length_and_the_age_of_an_outage_meet_within_400_turns() {
     for first in FIRST_SEEDS {
         let file = with("kinds = ['outages', 'first_start_sites'], longest = '50s'");
@@ -191,6 +197,7 @@ fn lengths_reach_from_milliseconds_to_minutes_and_to_both_sides_of_a_timeout() {
 }
 
 #[test]
+#[cfg(feature = "second-tier")]
 fn restarts_and_operations_soon_meet_a_clock_that_goes_back_by_minutes() {
     let file = with("") + &MAINTENANCE.replace("external = true", "");
     for first in FIRST_SEEDS {
@@ -202,6 +209,7 @@ fn restarts_and_operations_soon_meet_a_clock_that_goes_back_by_minutes() {
 }
 
 #[test]
+#[cfg(feature = "second-tier")]
 fn restarts_upgrades_and_operations_meet_cuts_pauses_and_full_disks_at_their_longest() {
     let file = with("") + &MAINTENANCE.replace("external = true", "");
     let deed = |step: &Step| match step.kind() {
@@ -263,6 +271,7 @@ fn the_first_pass_comes_again_in_a_campaign_that_begins_anywhere() {
 }
 
 #[test]
+#[cfg(feature = "second-tier")]
 fn a_file_gets_each_kind_that_it_names_and_none_that_it_leaves_out() {
     // A trial needs a flow, and the command's tests name its techniques.
     let apart = [Kind::Downgrade, Kind::ContainerRestart, Kind::FlowTrial];
@@ -285,6 +294,7 @@ fn a_file_gets_each_kind_that_it_names_and_none_that_it_leaves_out() {
 }
 
 #[test]
+#[cfg(feature = "second-tier")]
 fn each_entry_of_kinds_gets_as_many_seeds_and_any_technique_can_be_left_out() {
     let seeds = drawn(&with("kinds = ['crash', 'calls', 'time']"), 0..90);
     for name in ["mixture", "one_call"] {
@@ -300,6 +310,7 @@ fn each_entry_of_kinds_gets_as_many_seeds_and_any_technique_can_be_left_out() {
 }
 
 #[test]
+#[cfg(feature = "second-tier")]
 fn a_seed_takes_only_one_member_away_even_if_that_may_overlap() {
     for more in ["", "overlap = true"] {
         for Seed { steps, plan, .. } in drawn(&(with("leader.tcp = 1") + MAINTENANCE + more), 0..1000) {

@@ -56,7 +56,7 @@ pub mod renew;
 mod seeds;
 pub mod shrink;
 mod smaller;
-#[cfg(all(target_os = "linux", target_arch = "x86_64", target_env = "gnu"))]
+#[cfg(all(feature = "sim", target_os = "linux", target_arch = "x86_64", target_env = "gnu"))]
 mod snapshots;
 pub mod status;
 pub mod story;

@@ -162,7 +162,7 @@ impl Order {
         Keep { events, timeline, continued, wall_limit, ..Keep::default() }
     }
 
-    #[cfg(all(target_os = "linux", target_arch = "x86_64", target_env = "gnu"))]
+    #[cfg(all(feature = "sim", target_os = "linux", target_arch = "x86_64", target_env = "gnu"))]
     pub(super) fn course(&self) -> crate::script::Course {
         crate::script::Course {
             skips_control: self.skips_control,

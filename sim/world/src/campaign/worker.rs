@@ -18,12 +18,12 @@ pub fn serve_tasks(
     input: impl BufRead + Send + 'static,
     output: impl Write,
 ) -> io::Result<()> {
-    #[cfg(all(target_os = "linux", target_arch = "x86_64", target_env = "gnu"))]
+    #[cfg(all(feature = "sim", target_os = "linux", target_arch = "x86_64", target_env = "gnu"))]
     let mut snapshots = super::snapshots::Snapshots::default();
     super::status::become_worker();
     serve(input, output, |order: Order| {
         let order = Order { wall_limit: order.wall_limit.or(Some(FOR_EVER)), ..order };
-        #[cfg(all(target_os = "linux", target_arch = "x86_64", target_env = "gnu"))]
+        #[cfg(all(feature = "sim", target_os = "linux", target_arch = "x86_64", target_env = "gnu"))]
         if let Some(room) = order.room {
             return snapshots.carry_out(scenario, &order, room);
         }

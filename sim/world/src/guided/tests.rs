@@ -1,5 +1,10 @@
 //! Campaigns against a system that is a function of its plan.
 
+#![cfg_attr(
+    not(feature = "second-tier"),
+    allow(dead_code, unused_imports, reason = "the second tier uses them")
+)]
+
 use super::{Guided, Met, Planned, Source};
 use crate::draw::{DrawInput, FaultProfile};
 use crate::plan::{Fault, Plan};
@@ -63,6 +68,7 @@ fn swarm_runs(first_seed: u64, most: usize) -> usize {
 }
 
 #[test]
+#[cfg(feature = "second-tier")]
 fn a_bug_behind_three_rare_marks_is_found_far_sooner() {
     let firsts = [0, 1_000_000, 2_000_000];
     let guided: usize = firsts.iter().map(|first| guided_runs(*first, 20_000)).sum();

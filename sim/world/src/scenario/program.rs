@@ -21,6 +21,9 @@ pub struct Program {
     pub target: Target,
     /// The features that it is built with, with commas between them.
     pub features: &'static str,
+    /// Further features for the test suites that judge its mutants, in the same form.
+    #[doc(hidden)]
+    pub test_features: &'static str,
     /// A Cargo alias that runs its release build, such as `cargo storm`.
     pub alias: Option<&'static str>,
     /// What it can run.
@@ -81,6 +84,7 @@ impl Program {
             directory,
             target,
             features: "",
+            test_features: "",
             alias: None,
             scenarios,
             default: None,

@@ -3,20 +3,20 @@
 //! It does by itself what every scenario needs and leaves the rest to the scenario: what the machines run,
 //! what clients do, and what must hold. See [`mod@crate::run`] for how to put it on.
 
-#[cfg(all(target_os = "linux", target_arch = "x86_64", target_env = "gnu"))]
+#[cfg(all(feature = "sim", target_os = "linux", target_arch = "x86_64", target_env = "gnu"))]
 mod detours;
 mod disks;
 mod faults;
-#[cfg(all(target_os = "linux", target_arch = "x86_64", target_env = "gnu"))]
+#[cfg(all(feature = "sim", target_os = "linux", target_arch = "x86_64", target_env = "gnu"))]
 mod memo;
-#[cfg(all(target_os = "linux", target_arch = "x86_64", target_env = "gnu"))]
+#[cfg(all(feature = "sim", target_os = "linux", target_arch = "x86_64", target_env = "gnu"))]
 mod programs;
 mod scripted;
 mod source;
 mod triggers;
 mod whole_run;
 
-#[cfg(all(target_os = "linux", target_arch = "x86_64", target_env = "gnu"))]
+#[cfg(all(feature = "sim", target_os = "linux", target_arch = "x86_64", target_env = "gnu"))]
 #[doc(hidden)]
 pub use memo::Memo;
 
@@ -29,7 +29,7 @@ use crate::record::{Histories, Recorder};
 pub use crate::script::AFTER_DISK_ERROR;
 use crate::timeline::Lanes;
 use parking_lot::{Mutex, MutexGuard};
-#[cfg(all(target_os = "linux", target_arch = "x86_64", target_env = "gnu"))]
+#[cfg(all(feature = "sim", target_os = "linux", target_arch = "x86_64", target_env = "gnu"))]
 pub use programs::AfterExit;
 use reports::recording::OUTPUT;
 use rt::sim::World;
@@ -77,8 +77,10 @@ struct State {
     /// See [`Stage::on_failed_start`].
     on_failed_start: Option<Arc<dyn Fn(String) + Send + Sync>>,
     /// See [`Stage::on_giving_up`].
-    on_giving_up: Option<programs::EndListener>,
+    on_giving_up: Option<EndListener>,
 }
+
+type EndListener = Arc<dyn Fn(&str, String) + Send + Sync>;
 
 impl Stage {
     pub(crate) fn new(seed: u64, world: Arc<World>, witness: Witness) -> Self {

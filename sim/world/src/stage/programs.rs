@@ -24,8 +24,6 @@ const LONG_LOOP: Duration = Duration::from_secs(20);
 const DAEMON_GLANCE: Duration = Duration::from_millis(200);
 const LISTENS_WITHIN: Duration = Duration::from_secs(60);
 
-pub(super) type EndListener = Arc<dyn Fn(&str, String) + Send + Sync>;
-
 /// What follows the end of a program; see [`Stage::supervised`].
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 #[non_exhaustive]

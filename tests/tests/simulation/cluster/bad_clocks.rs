@@ -77,6 +77,7 @@ fn broken(admitted: &Admitted, drift_ppm_max: u64) -> usize {
 }
 
 #[test]
+#[cfg(feature = "second-tier")]
 fn a_rate_limit_holds_under_every_clock_fault_and_pause() {
     simulate(|world| async move {
         let admitted = Admitted::default();
@@ -136,6 +137,7 @@ fn request_timeouts_are_on_the_nodes_own_clock() {
 }
 
 #[test]
+#[cfg(feature = "second-tier")]
 fn leaders_stay_under_drift_of_a_tenth_and_go_when_they_are_paused() {
     simulate_seeds(3, |world| async move {
         let trio = trio(&world, |_| {}).await;

@@ -96,6 +96,7 @@ fn a_disk_is_nobodys_memory() {
 }
 
 #[test]
+#[cfg(feature = "second-tier")]
 fn a_node_that_holds_more_than_it_may_is_named() {
     let limited = |mib| {
         let mut plan = Scenario::named("metricstream").unwrap().with_faults(FaultProfile::Calm).plan(5);

@@ -33,6 +33,7 @@ async fn count(world: &World, trio: &Trio, name: &str) -> Value {
 }
 
 #[test]
+#[cfg(feature = "second-tier")]
 fn keys_age_only_while_their_partition_has_a_leader() {
     simulate(|world| async move {
         let trio = trio(&world, |options| options.tuning.key_memory.ms = 20_000).await;
@@ -98,6 +99,7 @@ fn nobody_replaces_a_member_that_still_answers() {
 }
 
 #[test]
+#[cfg(feature = "second-tier")]
 fn quantiles_over_many_decades_are_marked_as_upper_bounds() {
     simulate(|world| async move {
         let trio = trio(&world, |_| {}).await;

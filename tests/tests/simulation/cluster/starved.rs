@@ -130,6 +130,7 @@ fn reached(world: &World, name: &str) -> u64 {
 }
 
 #[test]
+#[cfg(feature = "second-tier")]
 fn queries_without_end_starve_nobody() {
     run(7, Options::default(), |world| async move {
         let trio = filled(&world, |_| {}).await;

@@ -146,6 +146,7 @@ const HAND_OVER: Duration = Duration::from_millis(900);
 const LOAD: Duration = Duration::from_secs(10);
 
 #[test]
+#[cfg(feature = "second-tier")]
 fn a_leader_that_is_asked_to_end_hands_over() {
     for seed in 0..6 {
         let mut plan = Scenario::named("calm").unwrap().plan(seed);

@@ -81,6 +81,7 @@ fn check_stamps(times: &[u64], count: usize, (from, to): (u64, u64), what: &str)
 }
 
 #[test]
+#[cfg(feature = "second-tier")]
 fn one_clock_a_month_ahead_loses_no_point_and_changes_no_stamp() {
     simulate_seeds(2, |world| async move {
         let trio = trio(&world, |options| options.partitions = 1).await;
@@ -127,6 +128,7 @@ async fn store_and_check(trio: &Trio, world: &World, value: u64, what: &str) {
 }
 
 #[test]
+#[cfg(feature = "second-tier")]
 fn a_clock_that_is_wrong_when_its_node_or_all_nodes_start_changes_no_stamp() {
     for (seed, ms) in [MONTH_MS, -MONTH_MS, MONTH_MS, -MONTH_MS, 20_000, -20_000].into_iter().enumerate() {
         let wrong = seed % 3;

@@ -43,6 +43,7 @@ fn cases_that_wait_are_noticed_by_the_judges_they_name() {
 }
 
 #[test]
+#[cfg(feature = "second-tier")]
 fn kept_cases_hold() {
     let cases = cases_in("cases");
     assert!(!cases.is_empty(), "tests/cases holds no case: nothing was replayed");

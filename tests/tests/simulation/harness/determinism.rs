@@ -183,6 +183,7 @@ fn storm() -> Vec<SeedResult> {
 }
 
 #[test]
+#[cfg(feature = "second-tier")]
 fn our_cluster_has_one_history_a_seed() {
     let (one, other) = std::thread::scope(|scope| {
         let threads = (scope.spawn(storm), scope.spawn(storm));
@@ -199,6 +200,7 @@ fn our_cluster_has_one_history_a_seed() {
 /// All runs of a process share the OpenAPI document. Caches of its regular expressions were kept from one run for a
 /// later one, by the number of its thread modulo eight.
 #[test]
+#[cfg(feature = "second-tier")]
 fn what_models_share_does_not_remember_earlier_runs() {
     let mut plan = Scenario::named("raft3d").unwrap().plan(0);
     (plan.duration_ms, plan.faults) = (2000, Vec::new());

@@ -10,6 +10,7 @@ use storm::run::Keep;
 use storm::scenario::{Knobs, Scenario};
 
 #[test]
+#[cfg(feature = "second-tier")]
 fn varied_plans_of_every_scenario_can_be_carried_out() {
     for scenario in scenarios() {
         for faults in FaultProfile::ALL {

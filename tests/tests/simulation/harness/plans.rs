@@ -49,6 +49,7 @@ fn real_nodes_take_the_same_plans_or_refuse_them_by_name() {
 }
 
 #[test]
+#[cfg(feature = "second-tier")]
 fn a_saved_case_holds_the_plan_and_every_event() {
     let folder = tempfile::tempdir().unwrap();
     let mut plan = storm(3);

@@ -131,6 +131,7 @@ pub fn never_called(_: &World) {
 }
 
 #[test]
+#[cfg(feature = "second-tier")]
 fn marks_in_the_nodes_make_trouble_and_break_no_promise() {
     let (mut fired, mut reached) = (BTreeSet::new(), BTreeSet::new());
     for seed in 0..12 {

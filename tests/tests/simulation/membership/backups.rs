@@ -25,6 +25,7 @@ async fn trouble(cluster: &TestCluster, length: std::time::Duration) {
 }
 
 #[test]
+#[cfg(feature = "second-tier")]
 fn a_backup_under_load_and_faults_holds_all_that_was_acknowledged() {
     stories(0..4, 3, |cluster| async move {
         cluster.open().await;

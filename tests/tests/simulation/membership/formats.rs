@@ -5,6 +5,7 @@ use rt::time;
 use serde_json::{Value, json};
 
 #[test]
+#[cfg(feature = "second-tier")]
 fn members_change_only_once_every_node_speaks_the_new_format() {
     stories(0..3, 3, |cluster| async move {
         let names: Vec<String> = cluster.members.keys().cloned().collect();

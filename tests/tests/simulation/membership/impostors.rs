@@ -44,6 +44,7 @@ fn an_empty_folder_does_not_take_the_place_of_a_node_that_lives() {
 }
 
 #[test]
+#[cfg(feature = "second-tier")]
 fn a_copied_folder_does_not_live_beside_the_original() {
     stories(0..3, 3, |mut cluster| async move {
         cluster.open().await;

@@ -45,6 +45,7 @@ fn machines(cluster: &TestCluster, names: &BTreeSet<String>) -> Vec<MachineId> {
 }
 
 #[test]
+#[cfg(feature = "second-tier")]
 fn the_loss_of_any_region_stops_nothing() {
     stories_in_regions(0..3, 6, 3, |cluster| async move {
         open(&cluster).await;
@@ -115,6 +116,7 @@ fn stale_reads_stay_in_the_region() {
 }
 
 #[test]
+#[cfg(feature = "second-tier")]
 fn changes_of_members_keep_groups_spread() {
     stories_in_regions(0..3, 6, 3, |cluster| async move {
         open(&cluster).await;
@@ -130,6 +132,7 @@ fn changes_of_members_keep_groups_spread() {
 }
 
 #[test]
+#[cfg(feature = "second-tier")]
 fn regions_wait_until_every_node_knows_them() {
     stories_in_regions(0..2, 6, 3, |cluster| async move {
         let names: Vec<String> = cluster.members.keys().cloned().collect();

@@ -71,6 +71,7 @@ async fn places_of(cluster: &TestCluster, node: u64) -> usize {
 }
 
 #[test]
+#[cfg(feature = "second-tier")]
 fn a_worker_joins_and_leaves_while_faults_strike() {
     stories(0..6, 3, |mut cluster| async move {
         cluster.open().await;
@@ -102,6 +103,7 @@ fn a_worker_joins_and_leaves_while_faults_strike() {
 }
 
 #[test]
+#[cfg(feature = "second-tier")]
 fn everybody_is_replaced_while_faults_strike() {
     stories(0..5, 3, |cluster| async move {
         cluster.open().await;

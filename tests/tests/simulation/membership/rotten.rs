@@ -63,6 +63,7 @@ fn rot_in_an_idle_store_is_found_and_the_node_rebuilt() {
 }
 
 #[test]
+#[cfg(feature = "second-tier")]
 fn rot_under_load_is_never_served_and_the_node_rebuilt() {
     stories(0..4, 3, |cluster| async move {
         cluster.open().await;

@@ -5,6 +5,7 @@ use rt::sim::rng::{Purpose, Rng};
 use rt::time::{self, Instant};
 
 #[test]
+#[cfg(feature = "second-tier")]
 fn a_wiped_worker_comes_back_as_a_new_member() {
     stories(0..4, 3, |cluster| async move {
         cluster.open().await;

@@ -85,6 +85,7 @@ fn alone(seed: u64, for_ms: u64, kind: FaultKind) -> SeedResult {
 }
 
 #[test]
+#[cfg(feature = "second-tier")]
 fn each_of_them_fires_and_bites() {
     let node = || "worker-1".to_owned();
     let all = || vec!["control".to_owned(), node(), "worker-2".into()];

@@ -4,6 +4,7 @@ use super::swept::{assert_held, swept};
 use seedstorm::FaultProfile;
 
 #[test]
+#[cfg(feature = "second-tier")]
 fn on_a_calm_day_every_request_is_answered() {
     for result in swept("distri", FaultProfile::Calm, 6000, 3) {
         assert_held(&result);

@@ -45,6 +45,7 @@ fn each_kind_bites_and_is_survived(family: Family) {
 }
 
 #[test]
+#[cfg(feature = "second-tier")]
 fn each_fault_of_the_network_bites_and_is_survived() {
     each_kind_bites_and_is_survived(Family::Network);
 }
@@ -55,16 +56,19 @@ fn deposed_leaders_bite_and_are_survived() {
 }
 
 #[test]
+#[cfg(feature = "second-tier")]
 fn each_fault_of_processes_bites_and_is_survived() {
     each_kind_bites_and_is_survived(Family::Process);
 }
 
 #[test]
+#[cfg(feature = "second-tier")]
 fn each_fault_of_disks_bites_and_is_survived() {
     each_kind_bites_and_is_survived(Family::Disk);
 }
 
 #[test]
+#[cfg(feature = "second-tier")]
 fn each_fault_of_clocks_bites_and_is_survived() {
     each_kind_bites_and_is_survived(Family::Clock);
 }

@@ -4,6 +4,7 @@ use super::swept::{assert_held, swept};
 use seedstorm::FaultProfile;
 
 #[test]
+#[cfg(feature = "second-tier")]
 fn calm_days_hold() {
     for result in swept("metricstream", FaultProfile::Calm, 4000, 3) {
         assert_held(&result);

@@ -3,6 +3,7 @@
 //! | module, in reading order | what it holds |
 //! |---|---|
 //! | [`swept`] | sweeps of a scenario, for the tests of each |
+//! | [`every`] | one seed of each scenario |
 //! | [`storm`] | the main scenario: it holds, and the storm is one |
 //! | [`raft3d`] | Raft3D |
 //! | [`metricstream`] | MetricStream |
@@ -22,6 +23,7 @@ mod abuse;
 mod analytics;
 mod beyond;
 mod distri;
+mod every;
 mod kinds;
 mod long_lives;
 mod metricstream;

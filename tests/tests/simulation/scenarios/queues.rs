@@ -28,6 +28,7 @@ fn ran(seed: u64, buggify: bool) -> Outcomes {
 }
 
 #[test]
+#[cfg(feature = "second-tier")]
 fn messages_and_points_count_once_whoever_dies() {
     let mut fed_twice = 0;
     for seed in 0..4 {

@@ -6,6 +6,7 @@ use storm::run::{Keep, run};
 use storm::scenario::Scenario;
 
 #[test]
+#[cfg(feature = "second-tier")]
 fn on_a_calm_day_all_is_said_and_done() {
     for result in swept("raft3d", FaultProfile::Calm, 3000, 3) {
         assert_held(&result);

@@ -16,6 +16,7 @@ fn complaint(mut plan: Plan, restored: u64) -> Option<String> {
 }
 
 #[test]
+#[cfg(feature = "second-tier")]
 fn a_backup_holds_what_every_system_acknowledged() {
     let scenarios = scenarios().into_iter().filter(|scenario| scenario.name != "bench");
     let plans = scenarios.flat_map(|scenario| (300..303).map(move |seed| scenario.plan(seed)));
@@ -24,6 +25,7 @@ fn a_backup_holds_what_every_system_acknowledged() {
 }
 
 #[test]
+#[cfg(feature = "second-tier")]
 fn nodes_that_start_beside_a_restored_one_join_it() {
     let scenario = Scenario::named("calm").unwrap();
     let wrong: Vec<String> = (300..304).filter_map(|seed| complaint(scenario.plan(seed), 2)).collect();

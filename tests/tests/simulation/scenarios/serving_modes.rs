@@ -33,6 +33,7 @@ fn answered(outcomes: &Outcomes) -> usize {
 }
 
 #[test]
+#[cfg(feature = "second-tier")]
 fn a_node_alone_loses_nothing_when_it_dies() {
     let faults = "[[fault]]\nkind = \"power_loss\"\nat_ms = 3000\nfor_ms = 500\nnodes = [\"control\"]\n\
                   [[fault]]\nkind = \"crash\"\nat_ms = 7000\nfor_ms = 500\nnodes = [\"control\"]\n";
@@ -43,6 +44,7 @@ fn a_node_alone_loses_nothing_when_it_dies() {
 }
 
 #[test]
+#[cfg(feature = "second-tier")]
 fn one_after_the_other_takes_longer() {
     let slowest = |mode| {
         let outcomes = ran("calm", plan(mode, ""));

@@ -68,6 +68,7 @@ fn away_for(
 }
 
 #[test]
+#[cfg(feature = "second-tier")]
 fn a_follower_that_was_away_for_a_moment_finds_the_log_where_it_left_it() {
     for seed in 0..4 {
         let (snapshots, took) =
@@ -77,6 +78,7 @@ fn a_follower_that_was_away_for_a_moment_finds_the_log_where_it_left_it() {
 }
 
 #[test]
+#[cfg(feature = "second-tier")]
 fn a_follower_that_was_away_for_long_gets_a_snapshot_or_two_and_goes_on_from_the_log() {
     for seed in 0..4 {
         let (snapshots, took) =
@@ -87,6 +89,7 @@ fn a_follower_that_was_away_for_long_gets_a_snapshot_or_two_and_goes_on_from_the
 }
 
 #[test]
+#[cfg(feature = "second-tier")]
 fn a_log_beyond_its_bound_is_kept_for_nobody() {
     // However long it counts as alive: while it is away, more is written than a log may hold. (With a slow disk so
     // much is written during each snapshot, too, and it would take one after the other.)

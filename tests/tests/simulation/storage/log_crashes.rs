@@ -102,6 +102,7 @@ fn operations() -> u64 {
 }
 
 #[test]
+#[cfg(feature = "second-tier")]
 fn the_log_survives_a_death_at_every_operation() {
     let (ends, operations) = undisturbed();
     for operation in 1..=operations {

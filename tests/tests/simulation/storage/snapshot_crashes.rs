@@ -288,6 +288,7 @@ fn dies_at(operation: u64, stop_kind: StopKind) {
 }
 
 #[test]
+#[cfg(feature = "second-tier")]
 fn a_follower_survives_a_death_at_every_operation_of_a_snapshot() {
     let last = operations();
     assert!(last > 60, "{last} operations");

@@ -307,6 +307,7 @@ fn exhaust(prepare: fn() -> Result<()>, steps: Option<usize>, draws: u64) {
 }
 
 #[test]
+#[cfg(feature = "second-tier")]
 fn a_new_store_survives_a_death_at_every_operation() {
     exhaust(|| Ok(()), None, 3);
 }

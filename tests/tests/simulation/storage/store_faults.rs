@@ -60,6 +60,7 @@ fn meets(fault: DiskFault) -> bool {
 }
 
 #[test]
+#[cfg(feature = "second-tier")]
 fn a_write_that_failed_is_never_taken_for_lost_data() {
     let full = (0..60).map(|pages| DiskFault::Full { free_bytes: pages * 5000 });
     assert!(full.filter(|fault| meets(*fault)).count() > 20);

@@ -206,6 +206,7 @@ async fn compare(case: &Case) -> Result<[bool; 2], TestCaseError> {
 }
 
 #[test]
+#[cfg(feature = "second-tier")]
 fn whatever_curl_or_hyper_can_fetch_the_generator_can() {
     let config =
         Config { cases: CASES, rng_seed: RngSeed::Fixed(1), failure_persistence: None, ..Config::default() };

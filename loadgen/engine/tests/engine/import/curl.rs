@@ -13,6 +13,7 @@ fn request(command: &str) -> Value {
 }
 
 #[test]
+#[cfg(feature = "second-tier")]
 fn a_draft_sends_what_curl_sends() {
     let table = [
         r#"'URL/a?b=%20c' -H 'X-One: 1' -sSA agent -r 0-9 -H 'X-Empty;'"#,

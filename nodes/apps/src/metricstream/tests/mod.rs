@@ -137,6 +137,7 @@ proptest! {
     /// Flushed and restarted anywhere: the same points, and sums that agree with them. And a machine that
     /// was never restarted has the same hash and the same rows.
     #[test]
+    #[cfg(feature = "second-tier")]
     fn nothing_is_lost_or_doubled(steps in proptest::collection::vec((0u8..5, 1usize..4000), 1..14)) {
         let (mut state, mut rows) = (State::default(), RowMap::default());
         let (mut calm, mut calm_rows) = (State::default(), RowMap::default());

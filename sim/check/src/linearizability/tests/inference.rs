@@ -1,5 +1,10 @@
 //! A specification of `initial` and `step` alone.
 
+#![cfg_attr(
+    not(feature = "second-tier"),
+    allow(dead_code, unused_imports, reason = "the second tier uses them")
+)]
+
 use super::every_order::is_linearizable;
 use super::random::{operation, story};
 use super::{Counter, busy, random};
@@ -41,6 +46,7 @@ fn a_register_with_many_lost_writes_is_decided_in_few_steps() {
 }
 
 #[test]
+#[cfg(feature = "second-tier")]
 fn the_search_alone_gives_up_on_such_a_history() {
     let (story, bare) = (busy(177, 4, 3, &mut random(0)).reads(9000, 9001, 5000), Bare(Register::new()));
     let items = story.0.iter().filter_map(|operation| Item::of(&bare, operation)).collect();

@@ -270,6 +270,7 @@ fn a_thousand_operations_are_few_steps() {
 }
 
 #[test]
+#[cfg(feature = "second-tier")]
 fn a_hundred_thousand_operations_are_decided() {
     takes_at_most([10_000_000, 40_000_000], 100_000, 0);
 }

@@ -123,11 +123,13 @@ fn compare(object: Object, reads_all: bool) -> f64 {
 }
 
 #[test]
+#[cfg(feature = "second-tier")]
 fn lists_that_are_read_at_the_end_get_the_exact_verdict() {
     assert_eq!(compare(Object::List, true), 1.0);
 }
 
 #[test]
+#[cfg(feature = "second-tier")]
 fn so_do_small_histories_of_registers() {
     assert_eq!([true, false].map(|reads_all| compare(Object::Register, reads_all)), [1.0; 2]);
 }

@@ -99,6 +99,7 @@ fn credentials_come_from_docker_a_helper_or_podman_and_are_never_shown() {
 }
 
 #[test]
+#[cfg(feature = "second-tier")]
 fn a_case_keeps_its_digest_when_the_tag_moves() {
     let (sandbox, registry) = (Sandbox::new(), Registry::new());
     let digest = registry.push("new", &Image::of_version("1"));

@@ -9,7 +9,7 @@ use std::process::{Command, Stdio};
 use toml::{Table, Value};
 
 /// `.ci/manual` sets it to what it has provided, with spaces between: programs, and `time`. Then only the examples
-/// that need one of those run, for the others are part of every `cargo test`.
+/// that need one of those run, for the others are part of the second tier.
 const PROVIDED: &str = "SEEDSTORM_MANUAL_HAS";
 
 /// What an example gets of the variables that `.ci/manual` has set, besides `PATH`.
@@ -131,6 +131,7 @@ fn complaint(code: &Code, cause: &str) -> String {
 }
 
 #[test]
+#[cfg(feature = "second-tier")]
 fn every_example_runs() {
     let (rules, all, provided) = (Rules::read(), all_code(), std::env::var(PROVIDED).unwrap_or_default());
     let is_due = |rule: &Rule| match &rule.needs {
@@ -180,6 +181,7 @@ fn every_rule_has_an_example() {
 }
 
 #[test]
+#[cfg(feature = "second-tier")]
 fn an_example_that_is_wrong_is_noticed() {
     let (rules, all) = (Rules::read(), all_code());
     for (language, text) in [

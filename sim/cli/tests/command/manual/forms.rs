@@ -98,6 +98,7 @@ fn assert_runs(place: &str, form: &str) {
 }
 
 #[test]
+#[cfg(feature = "second-tier")]
 fn a_command_may_have_a_relative_path() {
     assert_runs("my project/tool.sh", "['./tool.sh', 'ROLE']");
     assert_runs("my project/my tools/tool.sh", "['my tools/tool.sh', 'ROLE']");
@@ -106,6 +107,7 @@ fn a_command_may_have_a_relative_path() {
 }
 
 #[test]
+#[cfg(feature = "second-tier")]
 fn a_command_may_have_an_absolute_path() {
     assert_runs("my project/tool.sh", "['${dir}/tool.sh', 'ROLE']");
     assert_runs("our tools/tool.sh", "['ROOT/our tools/tool.sh', 'ROLE']");
@@ -113,6 +115,7 @@ fn a_command_may_have_an_absolute_path() {
 }
 
 #[test]
+#[cfg(feature = "second-tier")]
 fn a_command_may_be_found_in_path_or_be_an_interpreters_script() {
     assert_runs("on path/tool", "['tool', 'ROLE']");
     assert_runs("my project/my tool.sh", "['bash', 'my tool.sh', 'ROLE']");
@@ -125,6 +128,7 @@ fn a_command_may_have_a_url_and_words_with_spaces() {
 }
 
 #[test]
+#[cfg(feature = "second-tier")]
 fn a_command_may_be_a_string_for_the_shell() {
     assert_runs("my project/tool.sh", r#"'true && ./tool.sh ROLE "http://db:80/a?b=c&d=%20" two\ words'"#);
     assert_runs("my project/tool.sh", r#"'exec "${dir}/tool.sh" ROLE'"#);
@@ -151,6 +155,7 @@ fn rule(command: &str) -> String {
 }
 
 #[test]
+#[cfg(feature = "second-tier")]
 fn files_may_have_any_path() {
     for_every_path(|sandbox, place, name| {
         sandbox.write(&format!("{place}/a note"), "here");
@@ -166,6 +171,7 @@ fn files_may_have_any_path() {
 
 /// But for one elsewhere in `/tmp`, where a machine has its own files.
 #[test]
+#[cfg(feature = "second-tier")]
 fn a_working_directory_may_have_any_path() {
     for (place, name) in PATHS {
         let sandbox = Sandbox::new();
@@ -175,6 +181,7 @@ fn a_working_directory_may_have_any_path() {
 }
 
 #[test]
+#[cfg(feature = "second-tier")]
 fn an_image_may_have_any_path() {
     for_every_path(|sandbox, place, name| {
         for program in ["/bin/sh", "/bin/sleep"] {
@@ -189,6 +196,7 @@ fn an_image_may_have_any_path() {
 }
 
 #[test]
+#[cfg(feature = "second-tier")]
 fn a_file_that_is_extended_may_have_any_path() {
     for_every_path(|sandbox, place, name| {
         sandbox.write(&format!("{place}/the base.toml"), STORE);
@@ -198,6 +206,7 @@ fn a_file_that_is_extended_may_have_any_path() {
 
 /// `load` refuses test commands.
 #[test]
+#[cfg(feature = "second-tier")]
 fn test_commands_may_have_any_path() {
     for_every_path(|sandbox, place, name| {
         sandbox.place(

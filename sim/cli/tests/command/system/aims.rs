@@ -17,6 +17,7 @@ fn looping(start: &str, round: &str, keys: &str) -> String {
 }
 
 #[test]
+#[cfg(feature = "second-tier")]
 fn thousands_of_call_sites_do_not_crowd_out_those_that_come_later() {
     let flood = "all=\"g h i j k l m n o p q r s\"; [ -e /data/ggg ] || \
         for a in $all; do for b in $all; do for c in $all; do echo 1 > /data/$a$b$c; done; done; done";
@@ -27,6 +28,7 @@ fn thousands_of_call_sites_do_not_crowd_out_those_that_come_later() {
 }
 
 #[test]
+#[cfg(feature = "second-tier")]
 fn a_call_site_that_is_busy_during_a_long_start_is_aimed_at_while_the_system_serves() {
     let script = "echo is up; i=0; while sleep 0.1; do i=$((i + 1)); echo 1 >> /data/log; \
         [ $i != 610 ] || echo serves; done";
@@ -37,6 +39,7 @@ fn a_call_site_that_is_busy_during_a_long_start_is_aimed_at_while_the_system_ser
 }
 
 #[test]
+#[cfg(feature = "second-tier")]
 fn the_report_says_what_no_fault_aims_at() {
     let sandbox = Sandbox::new();
     let round = "n=x$n; : > /data/$n; : >> /data/my.lock; echo 1 > /data/$API_TOKEN; \

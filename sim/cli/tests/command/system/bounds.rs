@@ -13,6 +13,7 @@ fn neither_the_time_of_a_fault_nor_time_that_passes_is_an_outage() {
 }
 
 #[test]
+#[cfg(feature = "second-tier")]
 fn a_slow_start_is_an_outage_and_is_minimized() {
     let sandbox = Sandbox::new();
     let file = sandbox.web(1, "max_outage = '2s'\nclients = 2\nread = '/warm'");

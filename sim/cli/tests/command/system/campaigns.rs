@@ -41,6 +41,7 @@ impl Sandbox {
 }
 
 #[test]
+#[cfg(feature = "second-tier")]
 fn a_new_failure_is_bisected_among_the_commits_of_a_system_file() {
     let (sandbox, file) = (Sandbox::new(), format!("{STORE}{WORKLOAD}"));
     sandbox.git("init");

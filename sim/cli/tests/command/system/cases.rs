@@ -136,6 +136,7 @@ fn a_case_replays_in_another_directory_as_another_user_in_another_shell() {
 }
 
 #[test]
+#[cfg(feature = "second-tier")]
 fn a_replay_says_what_differs_and_is_a_harness_fault_if_nothing_does() {
     let host = Host::failing(&[("MODE", "bad")]);
     let says = |line: &str, code: i32, words: &str| {
@@ -191,6 +192,7 @@ fn a_secret_is_named_and_not_stored() {
 }
 
 #[test]
+#[cfg(feature = "second-tier")]
 fn an_older_case_is_found_again_unless_its_bug_is_fixed() {
     let (sandbox, file) =
         (Sandbox::new(), format!("{STORE}[workload]\nkind = 'set'\nprotocol = 'http'\nport = 80\n"));

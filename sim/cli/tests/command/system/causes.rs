@@ -28,6 +28,7 @@ impl Sandbox {
 }
 
 #[test]
+#[cfg(feature = "second-tier")]
 fn a_failure_of_the_first_start_does_not_hide_one_of_a_grown_up_system() {
     let sandbox = Sandbox::new();
     let script = "
@@ -50,6 +51,7 @@ fn a_failure_of_the_first_start_does_not_hide_one_of_a_grown_up_system() {
 }
 
 #[test]
+#[cfg(feature = "second-tier")]
 fn a_seed_that_repeats_a_cause_runs_again_without_it_whatever_the_jobs() {
     let sandbox = Sandbox::new();
     // A pause does its harm late, so any crash of the same seed hides it.
@@ -85,6 +87,7 @@ fn a_seed_that_repeats_a_cause_runs_again_without_it_whatever_the_jobs() {
 }
 
 #[test]
+#[cfg(feature = "second-tier")]
 fn a_heavy_system_gets_a_lower_rate_unless_its_file_names_one() {
     let sandbox = Sandbox::new();
     let server = "
@@ -116,6 +119,7 @@ http.server.HTTPServer(('', 80), Handler).serve_forever()";
 }
 
 #[test]
+#[cfg(feature = "second-tier")]
 fn a_run_that_is_out_of_time_names_the_busy_machine() {
     let sandbox = Sandbox::new();
     let idle = "[[machine]]\nname = 'idle'\ncommand = 'sleep 9999'\n";
@@ -161,6 +165,7 @@ fn seeds_that_were_not_examined_are_not_said_to_fail_the_same_way() {
 }
 
 #[test]
+#[cfg(feature = "second-tier")]
 fn a_campaign_that_fails_fast_does_not_look_behind_what_is_known() {
     let sandbox = Sandbox::new();
     let script = "

@@ -17,6 +17,7 @@ fn shell(script: &str, more: &str) -> String {
 }
 
 #[test]
+#[cfg(feature = "second-tier")]
 fn a_machine_that_never_serves_again_after_damage_shows_nothing() {
     let file = r#"
 faults = { kinds = 'bit_rot', duration = '2s', recovery = '2s' }
@@ -29,6 +30,7 @@ ready = { tcp = 80 }
 }
 
 #[test]
+#[cfg(feature = "second-tier")]
 fn a_file_that_does_not_work_is_inconclusive_at_once() {
     let (sandbox, store) = (Sandbox::new(), format!("faults.recovery = '2s'\n{STORE}{SET}"));
     for (file, words) in [
@@ -64,6 +66,7 @@ fn a_file_that_does_not_work_is_inconclusive_at_once() {
 }
 
 #[test]
+#[cfg(feature = "second-tier")]
 fn no_process_ends_by_itself_and_each_starts_again() {
     let sandbox = Sandbox::new();
     sandbox.test(&shell("echo up", TRUE), 3, 0);
@@ -82,6 +85,7 @@ fn no_process_ends_by_itself_and_each_starts_again() {
 }
 
 #[test]
+#[cfg(feature = "second-tier")]
 fn what_a_correct_system_may_do_raises_no_alarm() {
     let sandbox = Sandbox::new();
     let gives_up =
@@ -98,6 +102,7 @@ fn what_a_correct_system_may_do_raises_no_alarm() {
 }
 
 #[test]
+#[cfg(feature = "second-tier")]
 fn an_invariant_runs_when_and_where_it_says() {
     let rule = |when: &str, command: &str| {
         let table =
@@ -132,6 +137,7 @@ fn moving(rest: &str) -> String {
 }
 
 #[test]
+#[cfg(feature = "second-tier")]
 fn a_trigger_is_an_aimed_fault_in_the_plan_and_its_knob_means_the_same() {
     let sandbox = Sandbox::new();
     let file = moving("[[faults.trigger]]\nkind = 'crash'\nrename = '*/b'\namong = 1");
@@ -160,6 +166,7 @@ fn a_trigger_is_an_aimed_fault_in_the_plan_and_its_knob_means_the_same() {
 }
 
 #[test]
+#[cfg(feature = "second-tier")]
 fn a_later_fault_changes_no_event_of_a_system_before_it() {
     let sandbox = Sandbox::new();
     let faults = "faults = { kinds = ['network', 'crash'], duration = '2s' }";
@@ -236,6 +243,7 @@ fn assertions_of_an_antithesis_sdk_are_checked_and_reported() {
 }
 
 #[test]
+#[cfg(feature = "second-tier")]
 fn test_commands_run_as_their_prefixes_say() {
     let sandbox = Sandbox::new();
     let add = |name: &str, script: &str| {

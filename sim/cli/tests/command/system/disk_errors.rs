@@ -79,6 +79,7 @@ fn a_program_that_serves_again_is_judged_with_what_it_has_left_behind() {
 }
 
 #[test]
+#[cfg(feature = "second-tier")]
 fn a_loop_of_system_calls_is_named_unless_it_gets_somewhere() {
     let sandbox = built();
     let screen = sandbox.fail_a_write("['./db', 'spin']", "after_disk_error = 1", "", 1);

@@ -16,6 +16,7 @@ fn file(is_fragile: bool, script: &str) -> String {
 const ASK: &str = "echo \"{type: no history}\"; : </dev/tcp/web/80";
 
 #[test]
+#[cfg(feature = "second-tier")]
 fn it_may_fail_under_faults_and_must_succeed_after_them() {
     let sandbox = Sandbox::new();
     sandbox.assert_after(&file(false, ASK), CRASH, 0, &[]);
@@ -30,6 +31,7 @@ fn it_may_fail_under_faults_and_must_succeed_after_them() {
 }
 
 #[test]
+#[cfg(feature = "second-tier")]
 fn one_that_never_succeeds_tests_nothing() {
     let sandbox = Sandbox::new();
     sandbox.assert_after(
@@ -42,6 +44,7 @@ fn one_that_never_succeeds_tests_nothing() {
 }
 
 #[test]
+#[cfg(feature = "second-tier")]
 fn what_it_has_left_behind_itself_is_not_held_against_the_system() {
     let sandbox = Sandbox::new();
     sandbox.assert_after(&file(false, "mkdir /tmp/alice"), CRASH, 2, &["succeeds only once"]);
@@ -54,6 +57,7 @@ const HEAVY: &str =
     "for i in {1..2000}; do : </dev/null; done; for i in {1..20}; do : </dev/tcp/web/80; done";
 
 #[test]
+#[cfg(feature = "second-tier")]
 fn a_heavy_one_runs_less_often_and_is_at_work_when_faults_come() {
     let sandbox = Sandbox::new();
     let runs = || sandbox.read("saved/history.jsonl").matches("\"type\":\"invoke\"").count();

@@ -74,6 +74,7 @@ fn assert_has(text: &str, parts: &[&str]) {
 }
 
 #[test]
+#[cfg(feature = "second-tier")]
 fn breakpoints_steps_and_looks_leave_the_run_as_it_was_recorded() {
     let case = Case::new();
     let commands = "break add if round == 7; continue; print round; info threads; thread apply 1 bt; next; next; \
@@ -93,6 +94,7 @@ fn breakpoints_steps_and_looks_leave_the_run_as_it_was_recorded() {
 }
 
 #[test]
+#[cfg(feature = "second-tier")]
 fn a_later_moment_shows_waiting_threads_and_a_write_is_told() {
     let case = Case::new();
     let (gdb, said) = case.debug(&["--at", "200ms"], &["bt", "print total", "detach"]);

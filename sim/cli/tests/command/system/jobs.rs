@@ -47,6 +47,7 @@ impl Sandbox {
 }
 
 #[test]
+#[cfg(feature = "second-tier")]
 fn machines_and_jobs_wait_for_each_other_in_any_order_and_keep_their_addresses() {
     let sandbox = Sandbox::new();
     sandbox.write("call.py", CALL);
@@ -73,6 +74,7 @@ fn a_job_that_fails_without_a_fault_says_why_and_is_no_violation() {
 }
 
 #[test]
+#[cfg(feature = "second-tier")]
 fn a_job_is_run_again_if_a_fault_of_another_machine_makes_it_fail() {
     let sandbox = Sandbox::new();
     sandbox.write("call.py", CALL);
@@ -119,6 +121,7 @@ fn a_mounted_directory_does_not_list_the_reports_of_earlier_runs() {
 }
 
 #[test]
+#[cfg(feature = "second-tier")]
 fn a_machine_is_ready_only_once_its_hook_has_succeeded_after_each_start() {
     let sandbox = Sandbox::new();
     let file = |hook: &str| {

@@ -55,6 +55,7 @@ impl Sandbox {
 }
 
 #[test]
+#[cfg(feature = "second-tier")]
 fn a_case_fails_until_its_bug_is_fixed() {
     let sandbox = Sandbox::with_a_kept_case();
     for (old, new) in [("\"old\"", "\"backup\""), (FLAW, "unlink(\"log\");"), ("% 16", "% 70")] {
@@ -69,6 +70,7 @@ fn a_case_fails_until_its_bug_is_fixed() {
 }
 
 #[test]
+#[cfg(feature = "second-tier")]
 fn a_call_site_that_has_moved_to_the_start_is_not_gone() {
     let sandbox = Sandbox::with_a_kept_case();
     sandbox.compile(&SERVER.replace("count % 16 == 0", "0").replace("load();", "load(); compact();"));
@@ -76,6 +78,7 @@ fn a_call_site_that_has_moved_to_the_start_is_not_gone() {
 }
 
 #[test]
+#[cfg(feature = "second-tier")]
 fn an_operation_that_never_works_proves_nothing() {
     let sandbox = Sandbox::with_a_kept_case();
     sandbox.write(
@@ -100,6 +103,7 @@ fn a_replay_that_is_set_aside_has_one_verdict() {
 }
 
 #[test]
+#[cfg(feature = "second-tier")]
 fn a_fault_without_an_aim_is_tried_at_the_call_sites() {
     let sandbox = Sandbox::with_a_kept_case();
     sandbox.write("plan.toml", CRASH);
@@ -108,6 +112,7 @@ fn a_fault_without_an_aim_is_tried_at_the_call_sites() {
 }
 
 #[test]
+#[cfg(feature = "second-tier")]
 fn a_replay_searches_unless_its_plan_was_edited_and_reports_to_scripts() {
     let sandbox = Sandbox::with_a_kept_case();
     let replay = |code| {
@@ -126,6 +131,7 @@ fn a_replay_searches_unless_its_plan_was_edited_and_reports_to_scripts() {
 }
 
 #[test]
+#[cfg(feature = "second-tier")]
 fn shards_share_the_cases_and_fail_fast_stops_at_one() {
     let sandbox = Sandbox::with_a_kept_case();
     let from_windows = format!("\u{feff}{}", sandbox.read("cases/lost.toml").replace('\n', "\r\n"));
@@ -170,6 +176,7 @@ fn earlier_failures_are_removed_but_no_case_that_is_run_and_no_file_of_the_user(
 }
 
 #[test]
+#[cfg(feature = "second-tier")]
 fn a_state_has_one_campaign_at_a_time_and_keeps_the_minimized_case() {
     let sandbox = Sandbox::with_a_kept_case();
     sandbox.write("busy/lock", "");
@@ -187,6 +194,7 @@ fn a_state_has_one_campaign_at_a_time_and_keeps_the_minimized_case() {
 }
 
 #[test]
+#[cfg(feature = "second-tier")]
 fn a_commit_that_renames_a_call_site_is_not_blamed() {
     let sandbox = Sandbox::with_a_kept_case();
     let night = |backup: &str, code| {
@@ -205,6 +213,7 @@ fn a_commit_that_renames_a_call_site_is_not_blamed() {
 }
 
 #[test]
+#[cfg(feature = "second-tier")]
 fn a_failing_case_that_no_longer_fits_leaves_no_pass() {
     let sandbox = Sandbox::with_a_kept_case();
     sandbox.write("state/cases/lost.toml", sandbox.read("cases/lost.toml"));

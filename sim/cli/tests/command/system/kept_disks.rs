@@ -82,6 +82,7 @@ impl Project {
 }
 
 #[test]
+#[cfg(feature = "second-tier")]
 fn an_edit_of_the_workload_finds_the_disks_and_an_edit_of_the_job_s_input_does_not() {
     let project = Project::new();
     assert!(project.test(&file("", 5), "3", 0).contains(KEPT));
@@ -104,6 +105,7 @@ fn a_file_can_do_without_them() {
 }
 
 #[test]
+#[cfg(feature = "second-tier")]
 fn a_lost_write_is_still_found() {
     let project = Project::new();
     let set = "kind = 'set'\nadd = 'PUT /items/${value}'";
@@ -112,12 +114,14 @@ fn a_lost_write_is_still_found() {
 }
 
 #[test]
+#[cfg(feature = "second-tier")]
 fn a_file_that_expects_no_restart_gets_none() {
     let project = Project::new();
     assert!(!project.test(&format!("faults.without = ['process']\n{}", file("", 5)), "1", 0).contains(KEPT));
 }
 
 #[test]
+#[cfg(feature = "second-tier")]
 fn a_survey_that_fails_only_on_kept_disks_is_no_finding() {
     let project = Project::new();
     let screen = project.test(&(file("", 5) + FUSSY), "1", 0);
@@ -126,6 +130,7 @@ fn a_survey_that_fails_only_on_kept_disks_is_no_finding() {
 }
 
 #[test]
+#[cfg(feature = "second-tier")]
 fn a_campaign_finds_the_disks_of_a_dry_run() {
     let project = Project::new();
     project.run(&file("", 5), &["test", "--dry-run"], 0);
@@ -136,6 +141,7 @@ fn a_campaign_finds_the_disks_of_a_dry_run() {
 }
 
 #[test]
+#[cfg(feature = "second-tier")]
 fn a_dry_run_that_fails_only_on_kept_disks_passes() {
     let screen = Project::new().run(&(file("", 5) + FUSSY), &["test", "--dry-run"], 0);
     assert!(screen.contains("Trying again with empty ones"), "{screen}");
@@ -143,6 +149,7 @@ fn a_dry_run_that_fails_only_on_kept_disks_passes() {
 }
 
 #[test]
+#[cfg(feature = "second-tier")]
 fn disks_with_a_secret_serve_all_boots_of_a_worker_and_the_report_says_why_they_are_not_kept() {
     let project = Project::new();
     let vault = "[[machine]]\nname = 'vault'\nenv.PASSWORD = 'planted-secret'\nready.log = 'is up'\n\

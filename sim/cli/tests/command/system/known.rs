@@ -137,6 +137,7 @@ fn what_may_follow_from_a_machine_that_is_down_is_named_and_not_counted() {
 }
 
 #[test]
+#[cfg(feature = "second-tier")]
 fn a_run_goes_on_to_its_final_reads_and_its_invariants() {
     let (sandbox, faults) = (Sandbox::new(), [("crash", "'a'"), ("power_loss", "'store'")]);
     let file =
@@ -159,6 +160,7 @@ fn a_run_goes_on_to_its_final_reads_and_its_invariants() {
 }
 
 #[test]
+#[cfg(feature = "second-tier")]
 fn an_entry_is_offered_with_its_fault_and_covers_the_variants_of_that() {
     let sandbox = Sandbox::new();
     let file = machine("a", NO_SNAPSHOT) + TRUE + &entry("no-stop", "fault = 'crash'");
@@ -186,6 +188,7 @@ fn a_known_assertion_does_not_stand_for_a_later_one() {
 }
 
 #[test]
+#[cfg(feature = "second-tier")]
 fn a_real_run_sets_aside_what_a_simulated_one_does() {
     let sandbox = Sandbox::new();
     let once = "if [ ! -e /data/again ]; then : > /data/again; echo fatal: no snapshot; exit 1; fi";

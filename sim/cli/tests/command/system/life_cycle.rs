@@ -5,6 +5,7 @@ use crate::Sandbox;
 use std::path::Path;
 
 #[test]
+#[cfg(feature = "second-tier")]
 fn the_example_passes_repeats_and_merges() {
     let sandbox = Sandbox::new();
     sandbox.run(&["test"]).assert_error("seedstorm init");
@@ -68,6 +69,7 @@ fn a_lost_write_is_found_replayed_shrunk_and_explained() {
 }
 
 #[test]
+#[cfg(feature = "second-tier")]
 fn the_schema_takes_the_gallery_and_refuses_a_wrong_key() {
     let sandbox = Sandbox::new();
     let schema =

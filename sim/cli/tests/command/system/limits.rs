@@ -28,6 +28,7 @@ fn test_within(sandbox: &Sandbox, memory_mib: &str, more: &[&str]) -> Outcome {
 }
 
 #[test]
+#[cfg(feature = "second-tier")]
 fn programs_count_towards_the_memory_and_only_as_many_jobs_run_as_fit() {
     let sandbox = large();
     test_within(&sandbox, "600", &["--seeds", "3", "--jobs", "3"]).exits_with(0);
@@ -38,6 +39,7 @@ fn programs_count_towards_the_memory_and_only_as_many_jobs_run_as_fit() {
 }
 
 #[test]
+#[cfg(feature = "second-tier")]
 fn a_seed_that_outgrows_the_host_ends_with_advice_unless_a_limit_is_chosen() {
     let sandbox = large();
     test_within(&sandbox, "150", &["--seeds", "1"]).exits_with(2);
@@ -50,6 +52,7 @@ fn a_seed_that_outgrows_the_host_ends_with_advice_unless_a_limit_is_chosen() {
 }
 
 #[test]
+#[cfg(feature = "second-tier")]
 fn the_log_names_what_a_long_boot_waits_for() {
     let sandbox = Sandbox::new();
     let file = "faults.recovery = '1h'\n[[machine]]\nname = 'db'\ncommand = 'sleep infinity'\n\

@@ -40,6 +40,7 @@ leader = { command = "echo a >/tmp/probe" }
 "#;
 
 #[test]
+#[cfg(feature = "second-tier")]
 fn faults_of_the_disk_and_of_lookups_pass_invariants_and_probes_by() {
     let sandbox = Sandbox::new();
     for fault in [FULL, "kind = 'write_error', node = 'db', after = 1"] {
@@ -54,6 +55,7 @@ fn faults_of_the_disk_and_of_lookups_pass_invariants_and_probes_by() {
 }
 
 #[test]
+#[cfg(feature = "second-tier")]
 fn no_fault_aims_at_an_invariant_or_a_probe() {
     let system = WATCHED.replace("sleep 3;", "sleep 3; echo late;");
     for cue in ["write = '*'", "log = 'looks'", "site = 'log looks'"] {

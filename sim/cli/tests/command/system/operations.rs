@@ -46,6 +46,7 @@ impl Sandbox {
 }
 
 #[test]
+#[cfg(feature = "second-tier")]
 fn a_way_back_is_drawn_only_if_the_file_allows_it() {
     let sandbox = Sandbox::new();
     sandbox.test(&versions("", ""), 20, 0);
@@ -125,6 +126,7 @@ fn an_operation_meets_the_finished_file_of_its_interrupted_try() {
 }
 
 #[test]
+#[cfg(feature = "second-tier")]
 fn an_operation_that_never_succeeds_is_no_violation_and_no_pass() {
     let sandbox = Sandbox::new();
     let file = |what: &str| {
@@ -144,6 +146,7 @@ fn an_operation_that_never_succeeds_is_no_violation_and_no_pass() {
 }
 
 #[test]
+#[cfg(feature = "second-tier")]
 fn clients_and_final_reads_follow_the_members() {
     let sandbox = Sandbox::new();
     let workload =
@@ -167,6 +170,7 @@ fn clients_and_final_reads_follow_the_members() {
 }
 
 #[test]
+#[cfg(feature = "second-tier")]
 fn a_restore_may_undo_only_what_came_after_its_back_up() {
     let sandbox = Sandbox::new();
     let restore = |rewinds: bool, last: &str, code| {

@@ -25,6 +25,7 @@ done
 "#;
 
 #[test]
+#[cfg(feature = "second-tier")]
 fn its_history_is_checked_whether_or_not_it_repeats_its_values() {
     let (sandbox, file) = (Sandbox::new(), format!("{STORE}{WORKLOAD}"));
     for (first, is_run_again) in [("SEEDSTORM_FIRST_VALUE", true), ("0", false)] {
@@ -36,6 +37,7 @@ fn its_history_is_checked_whether_or_not_it_repeats_its_values() {
 }
 
 #[test]
+#[cfg(feature = "second-tier")]
 fn a_mistake_of_the_client_is_not_one_of_the_system() {
     let sandbox = Sandbox::new();
     for (right, wrong, words) in [
@@ -52,6 +54,7 @@ fn a_mistake_of_the_client_is_not_one_of_the_system() {
 }
 
 #[test]
+#[cfg(feature = "second-tier")]
 fn writes_must_succeed_again() {
     let sandbox = Sandbox::new();
     sandbox.write("client.sh", CLIENT.replace("PUT /items/$n\";", "PUT /items/$n\"; ((n < 2000000));"));
@@ -64,6 +67,7 @@ fn writes_must_succeed_again() {
 }
 
 #[test]
+#[cfg(feature = "second-tier")]
 fn a_write_that_is_never_answered_is_no_recovery() {
     let sandbox = Sandbox::new();
     sandbox.write(

@@ -85,6 +85,7 @@ fn the_gil_changes_hands_within_a_statement() {
 }
 
 #[test]
+#[cfg(feature = "second-tier")]
 fn neither_snapshots_nor_coverage_change_where_threads_are_stalled() {
     let sandbox = races();
     sandbox.write("seedstorm.toml", FILE.replace("'./races'", "'./races', '1000000'").replace("2s", "300ms"));
@@ -101,6 +102,7 @@ fn neither_snapshots_nor_coverage_change_where_threads_are_stalled() {
 }
 
 #[test]
+#[cfg(feature = "second-tier")]
 fn the_smallest_case_names_the_function() {
     let sandbox = races();
     sandbox.write("seedstorm.toml", FILE);

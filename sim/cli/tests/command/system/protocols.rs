@@ -82,6 +82,7 @@ fn a_handshake_depends_on_the_seed_and_not_on_the_date() {
 }
 
 #[test]
+#[cfg(feature = "second-tier")]
 fn a_certificate_that_is_refused_is_no_violation_and_says_what_to_do() {
     let (sandbox, file) = with_servers("tls.toml");
     let file = file.replace("kind = \"set\"", "kind = \"set\"\nclients = 1\nrate = 2");
@@ -110,6 +111,7 @@ fn a_status_of_grpc_says_whether_a_write_may_have_happened() {
 }
 
 #[test]
+#[cfg(feature = "second-tier")]
 fn the_flows_of_a_scenario_log_in_again_and_must_be_served_after_the_faults() {
     let (sandbox, file) = shop("sound", "env.WORD = 'sesame'");
     let events = sandbox.completions(&file, 0);

@@ -39,6 +39,7 @@ fn replicas(mode: &str, count: u8) -> (Sandbox, String) {
 }
 
 #[test]
+#[cfg(feature = "second-tier")]
 fn a_replica_that_stops_serving_fails_and_is_named() {
     let (sandbox, file) = replicas("dies", 2);
     sandbox.assert_says(&file, 1, 1, &["recovery", "api-2 did not serve, as it did before", "500"]);
@@ -70,6 +71,7 @@ fn a_replica_may_be_late_but_not_for_good() {
 }
 
 #[test]
+#[cfg(feature = "second-tier")]
 fn a_finished_job_stays_finished() {
     let sandbox = Sandbox::new();
     let job = "[[machine]]\nname = 'job'\non_exit = 'done'\ncommand = 'mkdir once && echo done'\n";

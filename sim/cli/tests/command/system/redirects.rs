@@ -85,6 +85,7 @@ fn a_307_is_followed_and_the_history_names_who_answered() {
 }
 
 #[test]
+#[cfg(feature = "second-tier")]
 fn a_307_that_is_not_followed_is_a_refusal_with_its_reason() {
     for (location, more, reason) in [
         ("http://elsewhere.invalid%s", "", "elsewhere.invalid is no machine of the system"),
@@ -102,6 +103,7 @@ fn a_307_that_is_not_followed_is_a_refusal_with_its_reason() {
 }
 
 #[test]
+#[cfg(feature = "second-tier")]
 fn a_machine_that_only_redirects_after_the_faults_has_not_recovered() {
     let sandbox = Sandbox::new();
     sandbox

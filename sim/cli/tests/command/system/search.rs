@@ -77,6 +77,7 @@ fn a_system_may_back_off_for_as_long_as_its_fault_has_lasted() {
 }
 
 #[test]
+#[cfg(feature = "second-tier")]
 fn some_faults_end_on_each_side_of_a_timeout_that_the_survey_has_seen() {
     let sandbox = Sandbox::new();
     let file = machine("kinds = ['outages', 'first_start_sites']", "echo is up; while sleep 0.7; do :; done");

@@ -69,6 +69,7 @@ fn a_campaign_finds_a_storm_and_says_how_to_try_it_for_real() {
 }
 
 #[test]
+#[cfg(feature = "second-tier")]
 fn a_server_that_drops_old_work_recovers_at_any_cost() {
     for (habits, busy) in [("waits", ""), ("", "'back'")] {
         let record = service(habits, "'GET /'", "").record_of("back", &under_load(busy, 30_000), 0);
@@ -78,6 +79,7 @@ fn a_server_that_drops_old_work_recovers_at_any_cost() {
 }
 
 #[test]
+#[cfg(feature = "second-tier")]
 fn a_storm_that_needs_costs_counts_only_if_those_are_near_the_measured_ones() {
     let sandbox = service("queues", "'GET /'", "");
     let record = sandbox.record_of("back", &under_load("'back'", 10_000), 1);
@@ -89,6 +91,7 @@ fn a_storm_that_needs_costs_counts_only_if_those_are_near_the_measured_ones() {
 }
 
 #[test]
+#[cfg(feature = "second-tier")]
 fn a_load_that_was_never_carried_is_not_asked_for() {
     let faults = under_load("", 0).replace("percent = 100", "percent = 400");
     let record = service("waits", "'GET /'", "").record_of("back", &faults, 0);
@@ -96,6 +99,7 @@ fn a_load_that_was_never_carried_is_not_asked_for() {
 }
 
 #[test]
+#[cfg(feature = "second-tier")]
 fn a_leak_that_reaches_its_limit_fails_with_its_request_and_its_place() {
     let sandbox = service("descriptors", "'GET /', 'GET /page'", "max_open_files = 700");
     let record = sandbox.record_of("back", &format!("[{REPETITION}]"), 1);
@@ -108,6 +112,7 @@ fn a_leak_that_reaches_its_limit_fails_with_its_request_and_its_place() {
 }
 
 #[test]
+#[cfg(feature = "second-tier")]
 fn a_leak_fails_however_quick_it_is_and_beside_a_request_that_often_fails() {
     for limit in [60, 250] {
         let sandbox =
@@ -118,6 +123,7 @@ fn a_leak_fails_however_quick_it_is_and_beside_a_request_that_often_fails() {
 }
 
 #[test]
+#[cfg(feature = "second-tier")]
 fn other_leaks_warn_and_a_pool_does_not() {
     let found =
         |habits, faults| warnings(&service(habits, "'GET /', 'GET /page'", "").record_of("back", faults, 0));
@@ -132,6 +138,7 @@ fn other_leaks_warn_and_a_pool_does_not() {
 }
 
 #[test]
+#[cfg(feature = "second-tier")]
 fn memory_leaks_in_the_arena_of_a_thread_and_under_any_method() {
     for request in ["'GET /page'", "{ method = 'POST', path = '/page' }"] {
         let found =
@@ -148,6 +155,7 @@ fn a_program_that_ends_after_many_outages_fails() {
 }
 
 #[test]
+#[cfg(feature = "second-tier")]
 fn a_name_has_to_be_looked_up_again() {
     let faults = "[{ kind = 'new_address', node = 'back', at_ms = 500, for_ms = 300 }]";
     service("", "'GET /'", "").record_of("back", faults, 0);
@@ -156,6 +164,7 @@ fn a_name_has_to_be_looked_up_again() {
 }
 
 #[test]
+#[cfg(feature = "second-tier")]
 fn a_request_that_a_stop_drops_is_a_warning() {
     let when = "when = { message = true, on = 'back' }";
     let stop = format!("[{{ kind = 'terminate', nodes = ['front'], at_ms = 500, for_ms = 300, {when} }}]");
@@ -172,6 +181,7 @@ fn a_machine_whose_largest_process_is_killed_serves_again() {
 }
 
 #[test]
+#[cfg(feature = "second-tier")]
 fn open_arrivals_keep_a_rate_that_waiting_clients_miss() {
     let sandbox = Sandbox::new();
     let run = |arrivals| {

@@ -72,6 +72,7 @@ fn set(name: &str) -> String {
 }
 
 #[test]
+#[cfg(feature = "second-tier")]
 fn each_workload_has_its_own_history_and_a_finding_says_whose_it_is() {
     let (sandbox, other) = (Sandbox::new(), STORE.replace("\"store\"", "\"other\""));
     let file = |other: &str| {
@@ -112,6 +113,7 @@ fn a_mistake_in_one_of_several_workloads_has_its_line() {
 }
 
 #[test]
+#[cfg(feature = "second-tier")]
 fn only_requests_that_kept_working_must_be_served_again() {
     let sandbox = Sandbox::new();
     let harmless =

@@ -27,6 +27,7 @@ fn with_case(faults: &[(u32, &str)]) -> Sandbox {
 }
 
 #[test]
+#[cfg(feature = "second-tier")]
 fn a_smaller_case_keeps_its_cause_and_another_one_is_saved() {
     // Its start after the first crash syncs `b`, so the power loss does no harm.
     let sandbox = with_case(&[(100, "crash"), (1050, "power_loss"), (2500, "crash")]);

@@ -33,6 +33,56 @@ fn file(flaw: &str, faults: &str) -> String {
 }
 
 #[test]
+fn a_fault_at_a_call_site_lands_in_its_window() {
+    let crash = "kind = 'crash', nodes = ['box'], at_ms = 0";
+    let at = |site: &str| format!("when = {{ on = 'box', {site} }}");
+    let windows_with_faults = [
+        ("rare", vec![format!("{crash}, {}", at("site = 'change /data/number'"))]),
+        ("recovery", vec![crash.into(), format!("{crash}, {}", at("site = 'change /data/lock'"))]),
+        ("first", vec![format!("{crash}, {}", at("site = 'change /data/founded', whole_run = true"))]),
+        (
+            "error",
+            vec![
+                format!(
+                    "kind = 'write_error', node = 'box', after = 1, at_ms = 50, {}",
+                    at("before_site = 'write /data/new'")
+                ),
+                format!(
+                    "kind = 'crash', nodes = ['box'], at_ms = 50, {}",
+                    at("before_site = 'write /data/new', nth = 2")
+                ),
+            ],
+        ),
+        (
+            "retry",
+            vec![format!(
+                "kind = 'failed_sync', node = 'box', at_ms = 250, {}",
+                at("before_site = 'sync /data/new after a change', nth = 2")
+            )],
+        ),
+        ("pid", vec!["kind = 'container_restart', node = 'box', at_ms = 100".into()]),
+    ];
+    let sandbox = windows();
+    for (flaw, faults) in windows_with_faults {
+        let faults = String::from_iter(faults.iter().map(|fault| format!("{{ {fault}, for_ms = 25 }},")));
+        sandbox.write(
+            "case.toml",
+            format!("scenario = 'box'\nseed = 1\nduration_ms = 2000\nfault = [{faults}]"),
+        );
+        sandbox.write("seedstorm.toml", file(flaw, ""));
+        let screen = sandbox.line("replay case.toml --nearby 0", 1);
+        assert!(screen.contains("the number is damaged"), "{flaw}: {screen}");
+    }
+}
+
+#[test]
+fn a_search_finds_a_window_that_only_a_recovery_opens() {
+    let file = file("recovery", "kinds = ['recovery_sites'], duration = '2s'");
+    windows().assert_says(&file, 20, 1, &["the number is damaged", "technique `recovery_sites`"]);
+}
+
+#[test]
+#[cfg(feature = "second-tier")]
 fn a_window_is_found_while_serving_in_recovery_and_at_the_first_start() {
     let sandbox = windows();
     let all = [
@@ -108,6 +158,7 @@ fn sites_that_no_fault_can_hit_are_not_counted() {
 }
 
 #[test]
+#[cfg(feature = "second-tier")]
 fn a_sound_program_passes_and_no_seed_depends_on_the_others() {
     let sandbox = windows();
     sandbox.write("seedstorm.toml", file("none", "duration = '3s'"));
@@ -123,6 +174,7 @@ fn a_sound_program_passes_and_no_seed_depends_on_the_others() {
 }
 
 #[test]
+#[cfg(feature = "second-tier")]
 fn what_a_file_leaves_out_or_does_not_name_is_not_drawn() {
     let sandbox = windows();
     let kinds = |faults: &str| {
@@ -153,6 +205,7 @@ fn a_first_start_is_over_when_the_machine_is_ready() {
 }
 
 #[test]
+#[cfg(feature = "second-tier")]
 fn a_case_does_not_pass_because_a_new_build_has_other_stacks() {
     let sandbox = windows();
     sandbox.test(&file("rare", "kinds = ['sites']"), 50, 1);

@@ -30,6 +30,7 @@ impl Sandbox {
 }
 
 #[test]
+#[cfg(feature = "second-tier")]
 fn a_branch_is_the_run_that_its_plan_has_from_the_start_with_any_number_of_jobs() {
     let sandbox = sharing();
     let hashes = |switch, jobs| {
@@ -49,6 +50,7 @@ fn a_branch_is_the_run_that_its_plan_has_from_the_start_with_any_number_of_jobs(
 }
 
 #[test]
+#[cfg(feature = "second-tier")]
 fn crash_points_fail_at_the_same_points_with_snapshots_and_without() {
     let sandbox = Sandbox::new();
     let script = "cd /data; if [ -e a ] && [ \"$(cat a)\" != \"$(cat b)\" ]; then exit 1; fi; echo is up; \
@@ -119,6 +121,7 @@ fn looking_at_the_report(look: &str) -> Sandbox {
 const FOUR_SEEDS: &str = "test --seeds 4 --jobs 1 --no-shrink --seed-wall-limit 1h --out out";
 
 #[test]
+#[cfg(feature = "second-tier")]
 fn a_snapshot_is_dropped_once_a_host_file_that_it_has_read_has_changed() {
     let hashes = ["on", "off"].map(|switch| {
         let sandbox = looking_at_the_report("echo out/*");

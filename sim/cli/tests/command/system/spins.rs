@@ -20,6 +20,7 @@ fn assert_has_counted(ended: Outcome) {
 }
 
 #[test]
+#[cfg(feature = "second-tier")]
 fn the_count_is_the_same_whenever_the_loop_is_found() {
     let sandbox = spins();
     // The first waits more often than a run may begin again.
@@ -32,6 +33,7 @@ fn the_count_is_the_same_whenever_the_loop_is_found() {
 }
 
 #[test]
+#[cfg(feature = "second-tier")]
 fn a_loop_may_wait_for_a_signal_look_up_seldom_or_be_interpreted() {
     let sandbox = spins();
     assert_has_counted(sandbox.run(&["exec", "--", "./spins", "signal"]));
@@ -42,6 +44,7 @@ fn a_loop_may_wait_for_a_signal_look_up_seldom_or_be_interpreted() {
 }
 
 #[test]
+#[cfg(feature = "second-tier")]
 fn a_computation_is_not_stopped_for_a_flag_and_an_endless_loop_ends_the_run() {
     let sandbox = spins();
     assert_eq!(sandbox.line("exec --compute-limit 1h -- ./spins bounded", 0), "500000000\n");
@@ -73,6 +76,7 @@ fn server(arguments: &str) -> Sandbox {
 }
 
 #[test]
+#[cfg(feature = "second-tier")]
 fn a_fork_gets_past_a_loop_as_a_run_from_the_start_does() {
     let sandbox = server("'serve'");
     let hashes = ["on", "off"].map(|switch| {

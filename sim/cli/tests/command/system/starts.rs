@@ -47,6 +47,7 @@ fn a_start_is_reused_with_its_threads_until_a_file_that_it_has_read_changes() {
 }
 
 #[test]
+#[cfg(feature = "second-tier")]
 fn a_failure_that_only_a_reused_start_has_is_no_finding() {
     let sandbox = sandbox();
     sandbox.assert_says(
@@ -80,6 +81,7 @@ fn the_last_check_of_an_invariant_starts_afresh() {
 }
 
 #[test]
+#[cfg(feature = "second-tier")]
 fn a_seed_with_reused_starts_is_the_same_run_as_a_fork_and_from_the_start() {
     let sandbox = sandbox();
     sandbox.assert_says(&file("plain", ""), 5, 0, &["most seeds reused the work of its first start"]);

@@ -79,6 +79,7 @@ fn old_writes_may_expire_unless_the_file_asks_for_time_and_new_ones_never() {
 }
 
 #[test]
+#[cfg(feature = "second-tier")]
 fn edges_come_while_the_workload_runs() {
     let sandbox = with_the_server();
     sandbox.assert_fails(&system("daily"), &until("leap_day"), "a new day at 2024-02-29 00:00:00 EST");

@@ -117,6 +117,7 @@ fn each_visit_signs_up_with_a_name_and_orders_with_a_key_of_its_own() {
 }
 
 #[test]
+#[cfg(feature = "second-tier")]
 fn a_step_at_which_the_server_fails_from_the_first_or_the_second_visit_on_stays_in_the_load() {
     for most_orders in [0, 1] {
         let step = breakdowns(&load(most_orders, &[]).0).remove(0);

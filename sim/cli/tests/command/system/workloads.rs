@@ -39,18 +39,47 @@ ThreadingHTTPServer(("", 80), Handler).serve_forever()
 
 const LIST: &str = "{ path = '/items/0', result = '/items' }";
 
-#[track_caller]
-fn assert_catches(kind: &str, requests: &str, anomaly: &str) -> Sandbox {
-    let sandbox = Sandbox::new();
-    sandbox.write("server.py", SERVER);
-    let file = format!(
-        "faults = {{ kinds = ['network', 'pause'], duration = '2s' }}\n\
-         machine = [{{ name = 'db', command = ['python3', 'server.py', 'sound'] }}]\n\
-         [workload]\nkind = '{kind}'\nprotocol = 'http'\ntimeout = '300ms'\n{requests}"
-    );
-    sandbox.test(&file, 3, 0);
-    sandbox.assert_says(&file.replace("sound", "buggy"), 20, 1, &[anomaly]);
-    sandbox
+/// A cut and a pause, each longer than a client waits.
+const PLAN: &str = "scenario = 'db'\nseed = 1\nduration_ms = 2000\nfault = [\n\
+    { kind = 'cut_one_way', from = ['db'], to = ['@clients'], at_ms = 400, for_ms = 350 },\n\
+    { kind = 'pause', node = 'db', at_ms = 1100, for_ms = 400 },\n]";
+
+/// A workload, and what its checker says of the buggy server.
+struct Workload {
+    kind: &'static str,
+    requests: &'static str,
+    anomaly: &'static str,
+}
+
+impl Workload {
+    fn file(&self, server: &str) -> String {
+        let Workload { kind, requests, .. } = self;
+        format!(
+            "faults = {{ kinds = ['network', 'pause'], duration = '2s' }}\n\
+             machine = [{{ name = 'db', command = ['python3', 'server.py', '{server}'] }}]\n\
+             [workload]\nkind = '{kind}'\nprotocol = 'http'\ntimeout = '300ms'\n{requests}"
+        )
+    }
+
+    fn tells_the_servers_apart_in_a_replay(&self) {
+        let sandbox = Sandbox::new();
+        sandbox.write("server.py", SERVER);
+        sandbox.write("case.toml", PLAN);
+        sandbox.write("seedstorm.toml", self.file("sound"));
+        let screen = sandbox.line("replay case.toml --nearby 0 --seed-wall-limit 1h", 0);
+        assert_eq!(screen.matches("took effect 1").count(), 2, "{screen}");
+        sandbox.write("seedstorm.toml", self.file("buggy"));
+        let screen = sandbox.line("replay case.toml --nearby 0 --seed-wall-limit 1h", 1);
+        assert!(screen.contains(self.anomaly), "{screen}");
+    }
+
+    fn tells_the_servers_apart_in_a_campaign(&self) {
+        let sandbox = Sandbox::new();
+        sandbox.write("server.py", SERVER);
+        sandbox.test(&self.file("sound"), 3, 0);
+        sandbox.assert_says(&self.file("buggy"), 20, 1, &[self.anomaly]);
+        assert!(self.kind != "list-append" || sandbox.read("out/index.html").contains("class=\"cycle\""));
+    }
 }
 
 #[test]
@@ -68,54 +97,86 @@ fn a_write_that_says_it_has_failed_is_not_lost() {
     assert!(sandbox.seeds()[0].operations.unknown > 0);
 }
 
-#[test]
-fn register() {
-    let requests = "read = '/r/${key}'\nwrite = '/w/${key}/${value}'\ncas = '/cas/${key}/${old}/${value}'";
-    assert_catches("register", requests, "linearizability");
+/// A replay for each workload, and a campaign in the second tier.
+macro_rules! test_each {
+    ($($name:ident: $workload:ident),+ $(,)?) => {
+        $(mod $name {
+            #[test]
+            fn in_a_replay() {
+                super::$workload.tells_the_servers_apart_in_a_replay();
+            }
+
+            #[test]
+            #[cfg(feature = "second-tier")]
+            fn in_a_campaign() {
+                super::$workload.tells_the_servers_apart_in_a_campaign();
+            }
+        })+
+    };
 }
 
-#[test]
-fn counter() {
-    assert_catches("counter", "add = '/add/0/${value}'\nread = '/r/0'", "counter-too-low");
+test_each! {
+    register: REGISTER,
+    counter: COUNTER,
+    queue: QUEUE,
+    mutex: MUTEX,
+    bank: BANK,
+    list_append: LIST_APPEND,
+    rw_register: RW_REGISTER,
+    watch: WATCH,
+    lease: LEASE,
 }
 
-#[test]
-fn queue() {
-    assert_catches("queue", "enqueue = '/append/0/${value}'\ndequeue = '/pop/0'", "never dequeued");
-}
+const REGISTER: Workload = Workload {
+    kind: "register",
+    requests: "read = '/r/${key}'\nwrite = '/w/${key}/${value}'\ncas = '/cas/${key}/${old}/${value}'",
+    anomaly: "linearizability",
+};
 
-#[test]
-fn mutex() {
-    assert_catches("mutex", "acquire = '/cas/0/0/${value}'\nrelease = '/cas/0/${value}/0'", "two-holders");
-}
+const COUNTER: Workload = Workload {
+    kind: "counter",
+    requests: "add = '/add/0/${value}'\nread = '/r/0'",
+    anomaly: "counter-too-low",
+};
 
-#[test]
-fn bank() {
-    assert_catches(
-        "bank",
-        "setup = '/w/0/100'\ntransfer = '/move/${from}/${to}/${amount}'\nread = '/all'",
-        "wrong-total",
-    );
-}
+const QUEUE: Workload = Workload {
+    kind: "queue",
+    requests: "enqueue = '/append/0/${value}'\ndequeue = '/pop/0'",
+    anomaly: "never dequeued",
+};
 
-#[test]
-fn list_append() {
-    let requests = format!("append = '/append/${{key}}/${{value}}'\nread = {}", LIST.replace('0', "${key}"));
-    let sandbox = assert_catches("list-append", &requests, "before itself");
-    assert!(sandbox.read("out/index.html").contains("class=\"cycle\""));
-}
+const MUTEX: Workload = Workload {
+    kind: "mutex",
+    requests: "acquire = '/cas/0/0/${value}'\nrelease = '/cas/0/${value}/0'",
+    anomaly: "two-holders",
+};
 
-#[test]
-fn rw_register() {
-    assert_catches("rw-register", "txn = { path = '/txn', body = '${txn}' }", "rules out");
-}
+const BANK: Workload = Workload {
+    kind: "bank",
+    requests: "setup = '/w/0/100'\ntransfer = '/move/${from}/${to}/${amount}'\nread = '/all'",
+    anomaly: "wrong-total",
+};
 
-#[test]
-fn watch() {
-    assert_catches("watch", &format!("write = '/append/0/${{value}}'\nwatch = {LIST}"), "watch-gap");
-}
+const LIST_APPEND: Workload = Workload {
+    kind: "list-append",
+    requests: "append = '/append/${key}/${value}'\nread = { path = '/items/${key}', result = '/items' }",
+    anomaly: "before itself",
+};
 
-#[test]
-fn lease() {
-    assert_catches("lease", "clients = 8\ngrant = '/w/${value}/1'\nrenew = '/r/${value}'", "lease-lost");
-}
+const RW_REGISTER: Workload = Workload {
+    kind: "rw-register",
+    requests: "txn = { path = '/txn', body = '${txn}' }",
+    anomaly: "rules out",
+};
+
+const WATCH: Workload = Workload {
+    kind: "watch",
+    requests: "write = '/append/0/${value}'\nwatch = { path = '/items/0', result = '/items' }",
+    anomaly: "watch-gap",
+};
+
+const LEASE: Workload = Workload {
+    kind: "lease",
+    requests: "clients = 8\ngrant = '/w/${value}/1'\nrenew = '/r/${value}'",
+    anomaly: "lease-lost",
+};

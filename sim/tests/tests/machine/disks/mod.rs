@@ -5,7 +5,6 @@
 //! | [`durability`] | what is left of writes and of names |
 //! | [`ext4`] | what the default model keeps without a sync, and when |
 //! | [`properties`] | what each model may leave of drawn changes |
-//! | [`torn_records`] | services with bugs that only a faithful disk shows |
 //! | [`renames`] | a new file in the place of the old one, and each sync that it needs |
 //! | [`sparing`] | a power loss that spares some files |
 //! | [`inodes`] | space, errors of names, times, the order of listings |
@@ -20,4 +19,3 @@ mod inodes;
 mod properties;
 mod renames;
 mod sparing;
-mod torn_records;

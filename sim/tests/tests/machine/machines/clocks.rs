@@ -1,5 +1,10 @@
 //! Clocks of machines: each fault shows, is counted, and ends; monotonic time never goes back.
 
+#![cfg_attr(
+    not(feature = "second-tier"),
+    allow(dead_code, unused_imports, reason = "the second tier uses them")
+)]
+
 use crate::stage::{MS, SECOND, idle, on, simulate};
 use rt::sim::World;
 use rt::sim::clock::ClockFault;
@@ -200,6 +205,7 @@ async fn observe(turns: Arc<std::sync::atomic::AtomicU64>) {
 }
 
 #[test]
+#[cfg(feature = "second-tier")]
 fn monotonic_time_never_goes_back_and_no_sleep_is_early_under_any_mix() {
     simulate(|world| async move {
         let mut random = Random::new(world.machine_wall_ms(idle(&world, 2)));

@@ -11,11 +11,9 @@
 //! | [`half_open`] | connections of which one end knows more than the other; blocked connects |
 //! | [`calls`] | loopback, IPv6, handshakes, edges and groups, call by call |
 //! | [`closing`] | unread and unsent bytes when a connection ends; keep-alive |
-//! | [`caught`] | services with mistakes that a kinder network would hide |
 
 mod addresses;
 mod calls;
-mod caught;
 mod clogs;
 mod closing;
 mod cuts;

@@ -38,6 +38,7 @@ fn a_dry_run_names_the_request_that_fails() {
 }
 
 #[test]
+#[cfg(feature = "second-tier")]
 fn a_cause_is_read_minimized_fixed_and_kept() {
     let sandbox = shop();
     sandbox.write("seedstorm.toml", with("half", "interruptions"));

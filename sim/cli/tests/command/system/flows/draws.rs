@@ -28,6 +28,7 @@ fn race(write: &str, read: &str, generators: u8, seeds: u32, code: i32) -> Strin
 }
 
 #[test]
+#[cfg(feature = "second-tier")]
 fn a_small_number_that_racing_requests_draw_is_no_damage() {
     for (write, generators) in [("/sound", 2), ("/again", 1)] {
         for read in ["/kind-weight", "/kind"] {
@@ -38,12 +39,14 @@ fn a_small_number_that_racing_requests_draw_is_no_damage() {
 }
 
 #[test]
+#[cfg(feature = "second-tier")]
 fn such_a_number_hides_no_damage_beside_it() {
     assert!(race("/racy", "/kind-weight", 2, 2, 1).contains("tickets.kind"));
     assert!(race("/racy", "/name", 2, 2, 0).contains("hidden-damage"));
 }
 
 #[test]
+#[cfg(feature = "second-tier")]
 fn thorough_trials_that_see_only_noise_pass_and_are_not_confirmed_for_ever() {
     let screen = race("/again", "/kind-weight", 1, 10, 0);
     assert!(screen.contains(NOISE), "{screen}");
@@ -51,12 +54,14 @@ fn thorough_trials_that_see_only_noise_pass_and_are_not_confirmed_for_ever() {
 
 /// The next time, it may last.
 #[test]
+#[cfg(feature = "second-tier")]
 fn damage_that_did_not_last_is_confirmed_in_each_thorough_trial() {
     let screen = race("/mended", "/kind-weight", 2, 10, 0);
     assert!(screen.contains("passing-damage") && !screen.contains(NOISE), "{screen}");
 }
 
 #[test]
+#[cfg(feature = "second-tier")]
 fn a_thorough_trial_that_fails_is_in_the_grid() {
     let screen =
         tickets("/racy", "/kind-weight", 2).line("test --first-seed 7 --seeds 4 --no-shrink --fail-fast", 1);
@@ -65,6 +70,7 @@ fn a_thorough_trial_that_fails_is_in_the_grid() {
 }
 
 #[test]
+#[cfg(feature = "second-tier")]
 fn a_counter_that_a_restart_resets_is_not_drawn() {
     assert!(race("/count", "/kind-weight", 2, 2, 1).contains("tickets.weight"));
     assert!(race("/count", "/kind", 2, 2, 0).contains("hidden-damage"));

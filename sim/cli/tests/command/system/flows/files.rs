@@ -50,6 +50,7 @@ fn test(visit: &str, writes: &str, unknown: u16, code: i32) -> String {
 }
 
 #[test]
+#[cfg(feature = "second-tier")]
 fn an_id_that_is_no_longer_found_is_no_logout() {
     for unknown in [404, 400] {
         let screen = test(NOTES, "in place", unknown, 1);
@@ -66,6 +67,7 @@ fn a_login_that_no_longer_works_is_damage() {
 }
 
 #[test]
+#[cfg(feature = "second-tier")]
 fn a_file_that_is_renamed_into_place_passes() {
     for visit in [NOTES, PROFILE, GUEST] {
         assert!(!test(visit, "atomic", 404, 0).contains("-damage"));
@@ -73,11 +75,13 @@ fn a_file_that_is_renamed_into_place_passes() {
 }
 
 #[test]
+#[cfg(feature = "second-tier")]
 fn a_login_that_a_step_ends_on_purpose_is_no_damage() {
     test(PASSWORD, "atomic", 404, 0);
 }
 
 #[test]
+#[cfg(feature = "second-tier")]
 fn a_user_who_logs_in_later_excuses_no_damage() {
     let screen = test(GUEST, "in place", 404, 1);
     assert!(screen.contains("crash 1 failed") && !screen.contains("passing-damage"), "{screen}");

@@ -17,6 +17,7 @@ fn line_of(words: &str) -> u32 {
 }
 
 #[test]
+#[cfg(feature = "second-tier")]
 fn each_defect_is_one_cause_at_its_line_and_its_entry_sets_it_aside() {
     let (sandbox, file) = (
         Sandbox::new(),
@@ -55,6 +56,7 @@ fn each_defect_is_one_cause_at_its_line_and_its_entry_sets_it_aside() {
 }
 
 #[test]
+#[cfg(feature = "second-tier")]
 fn two_defects_with_the_same_damage_are_two_causes_and_the_entry_of_one_leaves_the_other() {
     let (sandbox, file) = (Sandbox::new(), format!("faults.kinds = ['races']\n{FILE}"));
     let step = |path| format!("[[flow.step]]\npath = '{path}'\nbody = '{{\"cents\": 30}}'\n");
@@ -91,6 +93,7 @@ fn a_program_that_exits_at_its_start_is_reported_with_its_own_error() {
 }
 
 #[test]
+#[cfg(feature = "second-tier")]
 fn a_power_loss_takes_what_a_volume_has_not_synced_although_an_external_machine_shares_it() {
     let (sandbox, volume) = (Sandbox::new(), "volumes = ['uploads:/uploads:open']");
     let sharer =

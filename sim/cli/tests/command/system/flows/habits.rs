@@ -30,6 +30,7 @@ fn file(technique: &str, more: &str) -> String {
 }
 
 #[test]
+#[cfg(feature = "second-tier")]
 fn a_recording_whose_login_fails_with_a_redirect_is_a_mistake() {
     let steps = [
         ("GET", "/login", 200),
@@ -41,6 +42,7 @@ fn a_recording_whose_login_fails_with_a_redirect_is_a_mistake() {
 }
 
 #[test]
+#[cfg(feature = "second-tier")]
 fn a_reply_with_nothing_but_errors_is_no_success() {
     let sandbox = visit(&[("POST", "/graphql", 200), ("GET", "/rows", 200)]);
     sandbox.assert_says(&file("races", ""), 2, 2, &["failing-requests", "only `errors`", "no-flow"]);
@@ -54,6 +56,7 @@ fn a_step_may_wait_for_a_job_as_its_user_did() {
 }
 
 #[test]
+#[cfg(feature = "second-tier")]
 fn a_poll_takes_as_long_as_it_did_in_the_recording() {
     let get = |path| ("GET", path, 200);
     let with_times = ["/rows?_=1", "/rows?_=2", "/rows?_=3", "/rows?_=4"].map(get).to_vec();
@@ -67,12 +70,14 @@ fn a_poll_takes_as_long_as_it_did_in_the_recording() {
 }
 
 #[test]
+#[cfg(feature = "second-tier")]
 fn a_link_that_writes_and_redirects_is_put_on_trial() {
     let steps = [("GET", "/take?zipcode=1&author=2", 302), ("GET", "/rows", 200)];
     visit(&steps).assert_says(&file("races", ""), 2, 1, &["Two `GET /take` at once"]);
 }
 
 #[test]
+#[cfg(feature = "second-tier")]
 fn such_a_link_hides_no_damage_in_the_column_that_it_writes() {
     let steps = [("POST", "/renew", 200), ("GET", "/extend", 302), ("GET", "/rows", 200)];
     visit(&steps).assert_says(&file("races", ""), 4, 1, &["Two `POST /renew` at once"]);
@@ -81,18 +86,21 @@ fn such_a_link_hides_no_damage_in_the_column_that_it_writes() {
 }
 
 #[test]
+#[cfg(feature = "second-tier")]
 fn such_links_are_tried_even_if_most_reads_are_of_their_kind() {
     let steps = [("GET", "/take/a", 302), ("GET", "/take/b", 302), ("GET", "/rows", 200)];
     visit(&steps).assert_says(&file("races", ""), 4, 1, &["cause 1 (serializability): Two `GET /take/"]);
 }
 
 #[test]
+#[cfg(feature = "second-tier")]
 fn a_page_that_only_sounds_like_a_command_still_shows_damage() {
     let steps = [("POST", "/renew", 200), ("GET", "/change-log?csrf=1", 200)];
     visit(&steps).assert_says(&file("races", ""), 4, 1, &["Two `POST /renew` at once"]);
 }
 
 #[test]
+#[cfg(feature = "second-tier")]
 fn a_file_without_a_recording_passes_on_its_service_and_has_random_deploys() {
     let (sandbox, file) = (visit(&[]), file("deploys", "").replace("scenario = 'happy.har'\n", ""));
     sandbox.assert_says(&file, 2, 0, &["no-flow", "only service is checked"]);
@@ -100,24 +108,28 @@ fn a_file_without_a_recording_passes_on_its_service_and_has_random_deploys() {
 }
 
 #[test]
+#[cfg(feature = "second-tier")]
 fn such_a_link_alone_is_no_flow() {
     let words = ["no-flow", "the only step that reads also writes"];
     visit(&[("GET", "/take", 302)]).assert_says(&file("races", ""), 2, 0, &words);
 }
 
 #[test]
+#[cfg(feature = "second-tier")]
 fn such_a_link_still_shows_the_damage_of_another_step() {
     let steps = [("POST", "/renew", 200), ("GET", "/visit", 302)];
     visit(&steps).assert_says(&file("races", ""), 2, 1, &["Damaged: row.value", "GET /visit"]);
 }
 
 #[test]
+#[cfg(feature = "second-tier")]
 fn a_link_that_only_looks_like_a_login_is_put_on_trial() {
     let steps = [("GET", "/take/sessions/login?code=1", 302), ("GET", "/rows", 200)];
     visit(&steps).assert_says(&file("races", ""), 2, 1, &["cause 1 (serializability): Two `GET /take/"]);
 }
 
 #[test]
+#[cfg(feature = "second-tier")]
 fn a_request_that_answers_with_events_is_put_on_trial() {
     let sandbox = visit(&[("POST", "/renew", 200), ("GET", "/rows", 200)]);
     sandbox
@@ -132,6 +144,7 @@ fn a_race_that_ends_in_a_server_error_is_a_warning() {
 }
 
 #[test]
+#[cfg(feature = "second-tier")]
 fn a_wait_without_a_match_has_still_been_answered() {
     let sandbox = visit(&[]);
     let steps = "[[flow]]\n[[flow.step]]\nmethod = 'POST'\npath = '/add'\n\
@@ -142,6 +155,7 @@ fn a_wait_without_a_match_has_still_been_answered() {
 }
 
 #[test]
+#[cfg(feature = "second-tier")]
 fn a_lost_update_of_a_date_is_found_in_a_large_table_and_by_the_second_of_two_masked_reads() {
     let steps = [("POST", "/renew", 200), ("GET", "/rows?key=other", 200), ("GET", "/rows?key=own", 200)];
     let words = ["Two `POST /renew` at once", "only its rows were counted"];
@@ -149,12 +163,14 @@ fn a_lost_update_of_a_date_is_found_in_a_large_table_and_by_the_second_of_two_ma
 }
 
 #[test]
+#[cfg(feature = "second-tier")]
 fn a_link_with_a_token_against_forgery_is_put_on_trial() {
     let steps = [("GET", "/?action=renew_loan&csrf=1", 200), ("GET", "/rows", 200)];
     visit(&steps).assert_says(&file("races", ""), 2, 1, &["Two `GET /` (renew_loan) at once"]);
 }
 
 #[test]
+#[cfg(feature = "second-tier")]
 fn the_default_of_sqlite_is_one_warning_for_all_steps() {
     let sandbox = visit(&[("POST", "/renew", 200), ("POST", "/invite", 200), ("GET", "/rows", 200)]);
     sandbox.assert_says(
@@ -166,12 +182,14 @@ fn the_default_of_sqlite_is_one_warning_for_all_steps() {
 }
 
 #[test]
+#[cfg(feature = "second-tier")]
 fn a_database_that_syncs_nothing_is_no_default() {
     let sandbox = visit(&[("POST", "/renew", 200), ("GET", "/rows", 200)]);
     sandbox.assert_says(&file("durability", "env.SYNCHRONOUS = 'OFF'"), 2, 1, &["lost-write"]);
 }
 
 #[test]
+#[cfg(feature = "second-tier")]
 fn a_hidden_row_that_blocks_the_retry_fails() {
     let sandbox = visit(&[("POST", "/book", 200), ("GET", "/rows", 200)]);
     sandbox.assert_says(&file("interruptions", ""), 2, 1, &["during `POST /book`", "and a retry gets"]);

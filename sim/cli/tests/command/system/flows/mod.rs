@@ -5,6 +5,7 @@ mod draws;
 mod files;
 mod findings;
 mod habits;
+#[cfg(feature = "second-tier")]
 mod real;
 mod record;
 mod service;
@@ -85,6 +86,7 @@ fn a_program_that_dies_of_an_edge_value_fails() {
 }
 
 #[test]
+#[cfg(feature = "second-tier")]
 fn damage_that_no_read_shows_is_a_warning() {
     let sandbox = shop();
     sandbox.write(
@@ -117,6 +119,7 @@ fn a_dry_run_shows_the_requests_of_any_workload() {
 }
 
 #[test]
+#[cfg(feature = "second-tier")]
 fn the_requests_of_a_suite_become_the_flow() {
     let sandbox = shop();
     sandbox.write(

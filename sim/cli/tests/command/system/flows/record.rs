@@ -6,7 +6,7 @@ use std::net::TcpListener;
 
 const BOARD: &str = "command = ['/usr/bin/python3', '-S', '-B', 'board.py']\nready.tcp = 8080";
 const PASSWORD: &str = "my-real-Passw0rd";
-const LOGIN: &str = r#"curl -sf -c jar "$SEEDSTORM_URL/login" --json '{"password": "my-real-Passw0rd"}'"#;
+const LOGIN: &str = r#"send "$SEEDSTORM_URL/login" --json '{"password": "my-real-Passw0rd"}'"#;
 /// It reaches no other host.
 const BROWSER: &str = "chromium --headless --no-sandbox --disable-gpu --user-data-dir=profile --no-proxy-server \
     --disable-background-networking '--host-resolver-rules=MAP * ~NOTFOUND, EXCLUDE localhost' --dump-dom \
@@ -24,10 +24,12 @@ fn board(machine: &str, workload: &str) -> Sandbox {
 }
 
 impl Sandbox {
-    /// Both streams.
+    /// Gives both streams. The script can call `send`.
     #[track_caller]
     fn record(&self, script: &str, code: i32) -> String {
-        let mut command = self.command(&["record", "--port", "0", "--", "/bin/sh", "-c", script]);
+        self.write("send.py", include_str!("send.py"));
+        let script = format!("send() {{ /usr/bin/python3 -S send.py \"$@\"; }}\n{script}");
+        let mut command = self.command(&["record", "--port", "0", "--", "/bin/sh", "-c", &script]);
         let outcome =
             Outcome::of(command.env("PATH", std::env::var_os("PATH").unwrap()).env("HOME", self.path("")));
         outcome.stderr.clone() + &outcome.exits_with(code)
@@ -35,6 +37,7 @@ impl Sandbox {
 }
 
 #[test]
+#[cfg(feature = "second-tier")]
 fn the_visit_of_a_browser_repeats_and_its_race_on_a_websocket_is_found() {
     let sandbox = board("", "");
     let (screen, visit) = (sandbox.record(BROWSER, 0), sandbox.read("visit.toml"));
@@ -49,7 +52,7 @@ fn the_visit_of_a_browser_repeats_and_its_race_on_a_websocket_is_found() {
 #[test]
 fn a_password_that_the_system_insists_on_is_kept_out_of_the_visit() {
     let sandbox = board("env.HASH = '348284d602f77b2f3482f2a7b5fad81e083da3e1'", "");
-    let screen = sandbox.record(&format!("{LOGIN} && curl -sf $SEEDSTORM_URL/cards"), 0);
+    let screen = sandbox.record(&format!("{LOGIN} && send $SEEDSTORM_URL/cards"), 0);
     assert!(screen.contains("next: . ./visit.secrets && seedstorm test"), "{screen}");
     assert!(screen.contains("a step that sends a stand-in is refused"), "{screen}");
     assert!(!(screen + &sandbox.read("visit.toml") + &sandbox.read("seedstorm.toml")).contains(PASSWORD));
@@ -74,8 +77,9 @@ fn a_mistake_in_another_workload_is_not_blamed_on_the_visit() {
 #[test]
 fn a_key_that_a_later_reply_shows_gets_a_stand_in_and_the_system_file_is_no_visit() {
     let (sandbox, key) = (board("", ""), "sk_live_51Habc9XyZ");
-    let send = format!(r#"curl -s "$SEEDSTORM_URL/login" --json '{{"api_key": "{key}"}}'"#);
-    let screen = sandbox.record(&format!("{send} && curl -sf $SEEDSTORM_URL/echo -H 'x-api-key: {key}'"), 0);
+    let send = format!(r#"send "$SEEDSTORM_URL/login" --json '{{"api_key": "{key}"}}'"#);
+    let screen =
+        sandbox.record(&format!("{send} && send $SEEDSTORM_URL/echo --header 'x-api-key: {key}'"), 0);
     assert!(!sandbox.read("visit.toml").contains(key) && !sandbox.path("visit.secrets").exists(), "{screen}");
     sandbox.run(&["record", "--force", "--out", "./seedstorm.toml"]).assert_error("another file");
 }
@@ -88,8 +92,9 @@ fn a_visit_spans_ports_and_machines() {
         &format!("ports = {{ {other} = 'other:8080' }}"),
     );
     let login = LOGIN.replace("$SEEDSTORM_URL", &format!("http://localhost:{other}"));
-    let add = format!("printf '\\211\\377\\0\\1' | curl -sf -b jar localhost:{other}/cards --data-binary @-");
-    let screen = sandbox.record(&format!("curl -sf $SEEDSTORM_URL/cards && {login} && {add}"), 0);
+    let add =
+        format!("printf '\\211\\377\\0\\1' | send http://localhost:{other}/cards --with-cookie --form -");
+    let screen = sandbox.record(&format!("send $SEEDSTORM_URL/cards && {login} && {add}"), 0);
     assert!(
         sandbox.read("visit.toml").contains(&format!("path = \"http://localhost:{other}/cards\"")),
         "{screen}"
@@ -106,7 +111,7 @@ fn a_system_that_dies_leaves_what_was_recorded_and_a_port_that_is_taken_is_named
     let taken = TcpListener::bind("127.0.0.1:0").unwrap();
     let port = taken.local_addr().unwrap().port().to_string();
     sandbox.run(&["record", "--port", &port]).assert_error(&format!("port {port} of this host is taken"));
-    let screen = sandbox.record(&format!("{LOGIN}; curl -s $SEEDSTORM_URL/exit -d x; exec sleep 600"), 2);
+    let screen = sandbox.record(&format!("{LOGIN}; send $SEEDSTORM_URL/exit --form x; exec sleep 600"), 2);
     assert!(screen.contains("the system has stopped") && screen.contains("the board gives up"), "{screen}");
     assert!(
         sandbox.read("visit.toml").contains("/login")
@@ -117,14 +122,15 @@ fn a_system_that_dies_leaves_what_was_recorded_and_a_port_that_is_taken_is_named
 #[test]
 fn a_replay_mends_a_missing_link_and_names_a_write_that_is_refused() {
     let sandbox = board("", "");
-    let script = r#"word=$(curl -sf $SEEDSTORM_URL/notes -d x | cut -d'"' -f4) && curl -sf $SEEDSTORM_URL/notes/$word &&
-        curl -sf $SEEDSTORM_URL/pins -d $(python3 -c "print('$word'[::-1])")"#;
+    let script = r#"word=$(send $SEEDSTORM_URL/notes --form x | cut -d'"' -f4) && send $SEEDSTORM_URL/notes/$word &&
+        send $SEEDSTORM_URL/pins --form $(python3 -c "print('$word'[::-1])")"#;
     let screen = sandbox.record(script, 0);
     assert!(sandbox.read("visit.toml").contains("path = \"/notes/${ref}\""), "{screen}");
     assert!(screen.contains("`POST /pins` gets another kind of reply"), "{screen}");
 }
 
 #[test]
+#[cfg(feature = "second-tier")]
 fn a_har_file_gets_the_links_that_its_replay_shows() {
     let sandbox = board("", "scenario = 'visit.har'");
     let entry = |method, path, body| {
@@ -154,7 +160,7 @@ fn a_closed_terminal_keeps_the_visit_and_lets_the_suite_clean_up() {
 #[test]
 fn a_server_error_is_shown_with_the_last_lines_of_its_machine() {
     let screen = board("", "").record(
-        "curl -sf $SEEDSTORM_URL/broken?api_key=k3y-of-mine -H 'Authorization: Bearer t0ken-of-mine'",
+        "send $SEEDSTORM_URL/broken?api_key=k3y-of-mine --header 'Authorization: Bearer t0ken-of-mine'",
         2,
     );
     assert!(!screen.contains("-of-mine"), "{screen}");

@@ -42,12 +42,14 @@ fn a_correct_service_passes_without_a_warning() {
 }
 
 #[test]
+#[cfg(feature = "second-tier")]
 fn a_thread_that_delivers_a_log_makes_no_retries_of_a_request() {
     let screen = kiosk("ships", "'lifetimes', 'more_data'").line(TEST, 0);
     assert!(screen.contains("nothing failed") && !screen.contains("too-many-retries"), "{screen}");
 }
 
 #[test]
+#[cfg(feature = "second-tier")]
 fn an_instance_that_answers_nothing_leaves_no_pass() {
     let without = "'pools', 'lifetimes'";
     let sandbox = kiosk("second", without);
@@ -57,6 +59,7 @@ fn an_instance_that_answers_nothing_leaves_no_pass() {
 }
 
 #[test]
+#[cfg(feature = "second-tier")]
 fn an_instance_is_asked_even_if_every_read_needs_a_value_from_an_earlier_step() {
     let (without, form) =
         ("'pools', 'lifetimes'", "[[flow]]\n[[flow.step]]\nmethod = 'POST'\npath = '/form'");
@@ -69,6 +72,7 @@ fn an_instance_is_asked_even_if_every_read_needs_a_value_from_an_earlier_step() 
 }
 
 #[test]
+#[cfg(feature = "second-tier")]
 fn two_steps_that_take_locks_in_memory_in_opposite_orders_fail_unless_their_waits_end() {
     let moves = "[[flow]]\n[[flow.step]]\nmethod = 'POST'\npath = '/move/01'\n\
                  [[flow.step]]\nmethod = 'POST'\npath = '/move/10'\n[[flow.step]]\npath = '/orders'";
@@ -84,6 +88,7 @@ fn two_steps_that_take_locks_in_memory_in_opposite_orders_fail_unless_their_wait
 }
 
 #[test]
+#[cfg(feature = "second-tier")]
 fn a_job_that_waits_for_ever_is_a_warning() {
     for bug in ["none", "patient"] {
         let sandbox = kiosk(bug, "");
@@ -96,6 +101,7 @@ fn a_job_that_waits_for_ever_is_a_warning() {
 }
 
 #[test]
+#[cfg(feature = "second-tier")]
 fn what_does_not_recover_by_itself_fails_and_its_case_sees_the_fix() {
     for (bug, without, words) in [
         ("nested", "'lifetimes'", "After 24 `POST /orders` at once, `POST /orders` gets no answer until"),
@@ -117,6 +123,7 @@ fn what_does_not_recover_by_itself_fails_and_its_case_sees_the_fix() {
 }
 
 #[test]
+#[cfg(feature = "second-tier")]
 fn an_answer_that_is_kept_for_the_key_of_a_form_neither_fails_nor_hides_a_leak() {
     let form = "[[flow]]\n[[flow.step]]\npath = '/form'\nextract.key = '/key'";
     for (bug, code, words) in [("none", 0, "nothing failed."), ("leak", 1, "After 2 outages of `partner`")] {
@@ -130,6 +137,7 @@ fn an_answer_that_is_kept_for_the_key_of_a_form_neither_fails_nor_hides_a_leak()
 }
 
 #[test]
+#[cfg(feature = "second-tier")]
 fn what_only_degrades_is_a_warning_with_its_figures() {
     for (bug, without, words) in [
         ("retries", "'lifetimes'", "`POST /orders` calls it 20 times for one request"),
@@ -147,6 +155,7 @@ fn what_only_degrades_is_a_warning_with_its_figures() {
 }
 
 #[test]
+#[cfg(feature = "second-tier")]
 fn a_step_that_costs_more_than_in_the_baseline_fails_beyond_its_limit() {
     let (without, line) = ("'pools', 'lifetimes'", format!("{TEST} --baseline before.json"));
     let sandbox = kiosk("none", without);

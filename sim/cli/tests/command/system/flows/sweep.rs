@@ -37,6 +37,7 @@ impl Sandbox {
 }
 
 #[test]
+#[cfg(feature = "second-tier")]
 fn one_aim_of_a_cause_is_confirmed_with_any_number_of_jobs_and_the_others_are_named() {
     let sandbox = counters("bc");
     let screen = sandbox.sweep("test --jobs 1", 1);
@@ -58,6 +59,7 @@ fn one_aim_of_a_cause_is_confirmed_with_any_number_of_jobs_and_the_others_are_na
 }
 
 #[test]
+#[cfg(feature = "second-tier")]
 fn the_next_campaign_begins_with_the_step_that_has_changed() {
     let sandbox = counters("-");
     assert!(sandbox.line("test --dry-run", 0).contains("The sweep has up to 9 trials"));
@@ -72,6 +74,7 @@ fn the_next_campaign_begins_with_the_step_that_has_changed() {
 }
 
 #[test]
+#[cfg(feature = "second-tier")]
 fn each_seed_of_a_known_cause_is_set_aside_by_its_own_confirmation() {
     let sandbox = counters("bc");
     sandbox.write(
@@ -83,6 +86,7 @@ fn each_seed_of_a_known_cause_is_set_aside_by_its_own_confirmation() {
 }
 
 #[test]
+#[cfg(feature = "second-tier")]
 fn a_verdict_says_how_much_was_tried_and_needs_a_trial_or_if_asked_the_whole_sweep() {
     let sandbox = counters("-");
     assert!(sandbox.sweep("test --seeds 1", 2).contains("No step of the flow was put on trial"));
@@ -100,6 +104,7 @@ fn a_verdict_says_how_much_was_tried_and_needs_a_trial_or_if_asked_the_whole_swe
 }
 
 #[test]
+#[cfg(feature = "second-tier")]
 fn shards_share_a_sweep() {
     let sandbox = counters("-");
     for number in 1..=2 {

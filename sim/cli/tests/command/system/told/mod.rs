@@ -123,6 +123,7 @@ fn a_run_that_is_not_minimized_is_told_as_it_is() {
 }
 
 #[test]
+#[cfg(feature = "second-tier")]
 fn one_switch_keeps_payloads_out_of_all_that_is_written_or_printed() {
     let sandbox = fragile();
     sandbox.write("plan.toml", plan(&[PAUSE, CRASH]));
@@ -145,6 +146,7 @@ fn one_switch_keeps_payloads_out_of_all_that_is_written_or_printed() {
 }
 
 #[test]
+#[cfg(feature = "second-tier")]
 fn the_words_of_a_call_site_are_payloads_and_its_case_replays_without_them() {
     let sandbox = Sandbox::new();
     // Any stop breaks it, and its log has the only call site of a system that serves.
@@ -167,6 +169,7 @@ fn the_words_of_a_call_site_are_payloads_and_its_case_replays_without_them() {
 }
 
 #[test]
+#[cfg(feature = "second-tier")]
 fn replies_are_payloads_too() {
     let sandbox = Sandbox::new();
     let server = "
@@ -239,6 +242,7 @@ while True:
 }
 
 #[test]
+#[cfg(feature = "second-tier")]
 fn a_search_says_when_it_has_gained_nothing_or_run_out_of_time() {
     let sandbox = fragile();
     sandbox.write("plan.toml", plan(&[PAUSE, CRASH]));

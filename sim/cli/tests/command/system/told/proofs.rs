@@ -111,6 +111,7 @@ def add(value):
     os.makedirs(f'trash/{value}', exist_ok=True), put('new', value), os.rename('new', f'trash/{value}/copy')";
 
 #[test]
+#[cfg(feature = "second-tier")]
 fn of_many_damaged_files_a_campaign_names_the_one_that_matters_whether_or_not_it_minimizes() {
     for flag in ["", " --no-shrink"] {
         let line = format!("test --seeds 4 --fail-fast --jobs 1 --seed-wall-limit 1h{flag}");
@@ -121,6 +122,7 @@ fn of_many_damaged_files_a_campaign_names_the_one_that_matters_whether_or_not_it
 }
 
 #[test]
+#[cfg(feature = "second-tier")]
 fn where_each_value_has_its_file_that_of_the_missed_value_is_named() {
     let code = "
 def add(value): os.makedirs('all', exist_ok=True), put('new', '\\0'), os.rename('new', f'all/{value}')

@@ -46,6 +46,7 @@ fn a_crash_is_told_with_its_request_and_hides_no_other_bug_from_the_list() {
 }
 
 #[test]
+#[cfg(feature = "second-tier")]
 fn a_fault_excuses_nothing_that_came_before_it() {
     let (server, file) = (Flawed::new(), SET.to_owned() + &entry("lost-write", "fault = 'crash'"));
     let at = |ms| format!("{{ kind = 'crash', nodes = ['web'], at_ms = {ms}, for_ms = 1 }}");
@@ -56,6 +57,7 @@ fn a_fault_excuses_nothing_that_came_before_it() {
 }
 
 #[test]
+#[cfg(feature = "second-tier")]
 fn two_operations_are_two_causes_and_each_entry_names_its_own() {
     let server = Flawed::new();
     let operation =
@@ -134,6 +136,7 @@ fn clients_that_wait_through_an_outage_do_not_hide_it() {
 }
 
 #[test]
+#[cfg(feature = "second-tier")]
 fn an_invariant_that_cannot_run_is_a_mistake_of_the_file() {
     let server = Flawed::new();
     let file = format!(
@@ -162,6 +165,7 @@ fn the_entry_for_a_parent_does_not_cover_the_crash_of_its_child() {
 }
 
 #[test]
+#[cfg(feature = "second-tier")]
 fn a_crash_of_the_first_start_does_not_excuse_many_later_ones() {
     let found = violated(&Flawed::new().run("probe again", SET, ""));
     assert_eq!(found[..1], ["no-crash in find_session (flawed.c): crashed with SIGSEGV"]);
@@ -179,6 +183,7 @@ fn a_known_finding_of_one_workload_does_not_end_the_wait_of_another() {
 }
 
 #[test]
+#[cfg(feature = "second-tier")]
 fn a_case_is_not_fixed_by_a_change_of_the_system_file() {
     let server = Flawed::new();
     let outcome = |flaws, file: &str, later: &dyn Fn(String) -> String, code| {

@@ -28,6 +28,7 @@ proptest! {
     })]
 
     #[test]
+    #[cfg(feature = "second-tier")]
     fn a_known_entry_changes_no_other_finding(flaws in flaws(), fault in fault(), chosen: Index) {
         let (server, file) = (Flawed::new(), format!("{SET}{BOUNDS}"));
         let before = server.run(&flaws, &file, &fault);
@@ -44,6 +45,7 @@ proptest! {
     }
 
     #[test]
+    #[cfg(feature = "second-tier")]
     fn a_further_bound_or_workload_never_makes_a_pass(
         flaws in flaws(),
         fault in fault(),

@@ -10,17 +10,25 @@
 //! | [`prefixes`] | a later fault changes nothing before it |
 //! | [`stuck`] | runs that do not end |
 //! | [`determinism`] | runs that differ only in time |
+//! | [`torn_records`] | services with bugs that only a faithful disk shows |
+//! | [`network_mistakes`] | services with mistakes that a kinder network would hide |
 
 #![allow(clippy::disallowed_methods, reason = "tests look at the harness from outside the simulation")]
+#![cfg_attr(
+    not(feature = "second-tier"),
+    allow(dead_code, unused_imports, reason = "the second tier uses them")
+)]
 
 mod aimed;
 mod campaigns;
 mod client_links;
 mod determinism;
 mod inconclusive;
+mod network_mistakes;
 mod points;
 mod prefixes;
 mod stuck;
+mod torn_records;
 
 use seedstorm::Stage;
 use seedstorm::testing::{self, Test};

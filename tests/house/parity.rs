@@ -5,12 +5,12 @@
 //! tokio has only on other systems or behind `tokio_unstable`.
 
 use super::assert_none;
+use super::builds::metadata;
 use super::source::root;
 use quote::quote;
 use std::collections::BTreeMap;
 use std::fs;
 use std::path::{Path, PathBuf};
-use std::process::Command;
 use syn::{Attribute, File, FnArg, ImplItem, Item, ReturnType, Signature, Type, UseTree, Visibility};
 
 /// Modules that both have, with the places of tokio's.
@@ -39,12 +39,7 @@ const REWRITTEN: [&str; 7] = ["fs", "io", "net", "signal", "sync", "task", "time
 type Api = BTreeMap<String, String>;
 
 fn tokio() -> PathBuf {
-    let cargo = std::env::var("CARGO").unwrap_or_else(|_| "cargo".into());
-    // Not offline: it reads packages that no build needs, which a new machine has not fetched.
-    let arguments = ["metadata", "--locked", "--format-version", "1"];
-    let output = Command::new(cargo).args(arguments).current_dir(root()).output().unwrap();
-    assert!(output.status.success(), "{}", String::from_utf8_lossy(&output.stderr));
-    let metadata: serde_json::Value = serde_json::from_slice(&output.stdout).unwrap();
+    let metadata = metadata("");
     let mut packages = metadata["packages"].as_array().unwrap().iter();
     let found = packages.find(|package| package["name"] == "tokio").unwrap();
     Path::new(found["manifest_path"].as_str().unwrap()).with_file_name("src")

@@ -67,7 +67,8 @@ fn a_record_within_a_sector_never_is() {
 async fn keeps_its_file(stage: Stage, choose: fn(&Stage)) -> Result<(), &'static str> {
     let machine = stage.machine("store", std::future::pending::<io::Result<()>>);
     choose(&stage);
-    crate::stage::work(stage.world(), machine, || disk::open(Path::new("/file"))?.sync()).await;
+    let create = async { blocking(|| disk::open(Path::new("/file"))?.sync()).await };
+    stage.world().spawn_on(machine, create).await.unwrap().unwrap();
     stage.power_loss("store");
     if stage.world().disk_files(machine, |_| true).is_empty() { Err("the file is gone") } else { Ok(()) }
 }

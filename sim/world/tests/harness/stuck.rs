@@ -62,6 +62,7 @@ fn a_client_that_waits_beside_a_timer_is_named() {
 }
 
 #[test]
+#[cfg(feature = "second-tier")]
 fn a_spinning_thread_leaves_its_backtrace_its_plan_and_its_events() {
     #[inline(never)]
     fn busy_waiting() {

@@ -76,6 +76,7 @@ fn faults(seed: u64) -> Vec<Fault> {
 }
 
 #[test]
+#[cfg(feature = "second-tier")]
 fn dropping_changing_or_adding_later_faults_changes_no_event_before_them() {
     let mut futures_that_differ = 0;
     for seed in 0..40 {

@@ -25,7 +25,7 @@ pub async fn wrong_port(stage: Stage, lucky: Option<u64>) -> Verdict {
 }
 
 #[seedstorm::test(seeds = 20, faults = "crash")]
-#[should_panic(expected = "no operation succeeded in any seed in the history of sim/tests/tests/harness/")]
+#[should_panic(expected = "no operation succeeded in any seed in the history of sim/world/tests/harness/")]
 async fn a_workload_without_one_success_shows_nothing(stage: Stage) -> Verdict {
     wrong_port(stage, None).await
 }

@@ -1,25 +1,32 @@
 //! What each build contains, and that none compiles again what another has compiled. Asks `cargo tree`.
 
+use crate::assert_none;
 use crate::source::root;
-use crate::{EDGES, assert_none};
 use std::collections::BTreeSet;
 use std::fs;
 use std::process::Command;
 
 /// What `cargo tree` lists for these arguments: a line for each package, with its directory and its features.
-fn tree(arguments: &str) -> BTreeSet<String> {
+pub fn tree(arguments: &str) -> BTreeSet<String> {
     tree_with("--cfg=madsim", arguments)
 }
 
 fn tree_with(rustflags: &str, arguments: &str) -> BTreeSet<String> {
-    let mut cargo = Command::new(std::env::var("CARGO").unwrap_or_else(|_| "cargo".into()));
-    cargo
-        .args(["tree", "--locked", "--prefix", "none", "--format", "{p} [{f}]"])
-        .env("CARGO_ENCODED_RUSTFLAGS", rustflags);
-    let output = cargo.args(arguments.split(' ')).current_dir(root()).output().unwrap();
-    assert!(output.status.success(), "{}", String::from_utf8_lossy(&output.stderr));
-    let lines = String::from_utf8(output.stdout).unwrap();
+    let lines = cargo(rustflags, &["tree", "--prefix", "none", "--format", "{p} [{f}]"], arguments);
     lines.lines().map(|line| line.trim_end_matches(" (*)").to_owned()).collect()
+}
+
+/// Not offline: it may read packages that no build needs, which a new machine has not fetched.
+pub fn metadata(arguments: &str) -> serde_json::Value {
+    serde_json::from_str(&cargo("--cfg=madsim", &["metadata", "--format-version=1"], arguments)).unwrap()
+}
+
+fn cargo(rustflags: &str, command: &[&str], arguments: &str) -> String {
+    let mut cargo = Command::new(std::env::var("CARGO").unwrap_or_else(|_| "cargo".into()));
+    cargo.args(command).arg("--locked").args(arguments.split_whitespace());
+    let output = cargo.env("CARGO_ENCODED_RUSTFLAGS", rustflags).current_dir(root()).output().unwrap();
+    assert!(output.status.success(), "{}", String::from_utf8_lossy(&output.stderr));
+    String::from_utf8(output.stdout).unwrap()
 }
 
 #[test]
@@ -58,6 +65,16 @@ fn the_harness_and_its_tests_need_nothing_of_the_cluster() {
 }
 
 #[test]
+fn a_service_on_rt_is_simulated_without_what_stock_programs_need() {
+    let [light, full] =
+        ["sim-rt", "sim"].map(|feature| tree(&format!("-e normal -p seedstorm-runner --features {feature}")));
+    for package in ["iced-x86 ", "gdbstub ", "seedstorm-rootfs "] {
+        let has = |tree: &BTreeSet<String>| tree.iter().any(|line| line.starts_with(package));
+        assert!(has(&full) && !has(&light), "only the feature `sim` may need {package}");
+    }
+}
+
+#[test]
 fn loadgen_after_storm_compiles_no_dependency_again() {
     let [storm, loadgen] =
         ["storm", "loadgen"].map(|it| tree(&format!("-e normal,build --features sim -p {it}")));
@@ -67,12 +84,14 @@ fn loadgen_after_storm_compiles_no_dependency_again() {
     );
 }
 
+/// It asks Cargo about every package, which takes half a minute. `.ci/run` runs it.
 #[test]
+#[cfg(feature = "second-tier")]
 fn testing_one_package_after_the_workspace_compiles_no_dependency_again() {
     let workspace = tree("--workspace --features sim");
     let mut complaints = Vec::new();
     // `compat` may never be edited, so it cannot ask for features.
-    for (_, folder, _) in EDGES.iter().filter(|(name, ..)| *name != "compat") {
+    for (_, folder, _) in crate::EDGES.iter().filter(|(name, ..)| *name != "compat") {
         let manifest = fs::read_to_string(root().join(folder).join("Cargo.toml")).unwrap();
         let name = manifest.split("name = \"").nth(1).and_then(|rest| rest.split('"').next()).unwrap();
         let features = if manifest.contains("\nsim = ") { " --features sim" } else { "" };
