@@ -6,7 +6,8 @@ unset RUSTFLAGS CARGO_ENCODED_RUSTFLAGS RUSTDOCFLAGS CARGO_ENCODED_RUSTDOCFLAGS
 
 # Shared by all checkouts of a machine, and by the tools that are installed.
 cache="${XDG_CACHE_HOME:-$HOME/.cache}/seedstorm"
-export CARGO_TARGET_DIR="${CARGO_TARGET_DIR:-$cache/target}"
+# The cache's target directory belongs to .ci/mirror, which sets this variable.
+export CARGO_TARGET_DIR="${CARGO_TARGET_DIR:-$PWD/target}"
 export PATH="$cache/tools/bin:$PATH"
 mkdir -p "$CARGO_TARGET_DIR"
 

@@ -254,7 +254,7 @@ jobs:
             RUSTFLAGS='' cargo install cargo-semver-checks --locked --root "$tools"
           fi
           released="$(git describe --tags --abbrev=0 2>/dev/null || true)"
-          baseline="${released:-5ffa3115}"
+          baseline="${released:-4f6a6bd2}"
           listed="$(.ci/packages comparable "$baseline")"
           mapfile -t names <<<"$listed"
           status=0

@@ -46,7 +46,8 @@ jobs:
 
       # The part `engine` starts a Podman: the runner's Docker has its ports and paths outside this container.
       - name: Checks
-        run: .ci/nightly ${{ matrix.parts }}
+        # In the checkout, so that a run that is cut short leaves its reports there.
+        run: CI_IN_PLACE=1 .ci/nightly ${{ matrix.parts }}
 
       - name: The yardstick's tables
         if: always() && matrix.name == 'yardstick'

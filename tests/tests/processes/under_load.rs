@@ -10,7 +10,7 @@ use std::os::unix::fs::PermissionsExt;
 #[cfg(target_os = "linux")]
 use std::path::{Path, PathBuf};
 #[cfg(target_os = "linux")]
-use std::process::{Child, Command};
+use std::process::Child;
 use std::time::Duration;
 use tests::process::{Finished, run};
 use tests::wait;
