@@ -12,7 +12,7 @@ fn main() {
     println!("cargo::rerun-if-changed=stub");
     println!("cargo::rustc-check-cfg=cfg(supported)");
     let is = |key: &str, value: &str| env::var(key).is_ok_and(|found| found == value);
-    if cfg!(feature = "programs")
+    if cfg!(any(feature = "programs", not(feature = "rt-only")))
         && is("CARGO_CFG_TARGET_OS", "linux")
         && is("CARGO_CFG_TARGET_ARCH", "x86_64")
         && is("CARGO_CFG_TARGET_ENV", "gnu")

@@ -68,10 +68,25 @@ fn the_harness_and_its_tests_need_nothing_of_the_cluster() {
 fn a_service_on_rt_is_simulated_without_what_stock_programs_need() {
     let [light, full] =
         ["sim-rt", "sim"].map(|feature| tree(&format!("-e normal -p seedstorm-runner --features {feature}")));
-    for package in ["iced-x86 ", "gdbstub ", "seedstorm-rootfs "] {
-        let has = |tree: &BTreeSet<String>| tree.iter().any(|line| line.starts_with(package));
-        assert!(has(&full) && !has(&light), "only the feature `sim` may need {package}");
-    }
+    let features_of = |tree: &BTreeSet<String>, package: &str| {
+        let line = tree.iter().find(|line| line.starts_with(&format!("{package} v")))?;
+        Some(line.rsplit_once(' ')?.1.to_owned())
+    };
+    assert_eq!(features_of(&light, "seedstorm-guest").as_deref(), Some("[rt-only]"));
+    assert_eq!(features_of(&full, "seedstorm-guest").as_deref(), Some("[programs,rt-only]"));
+    assert!(features_of(&light, "gdbstub").is_none() && features_of(&full, "gdbstub").is_some());
+}
+
+/// No released package had any, so whatever moved behind one would be lost to `default-features = false`.
+#[test]
+fn no_package_has_default_features() {
+    let metadata = metadata("--no-deps");
+    let packages = metadata["packages"].as_array().unwrap().iter();
+    let with_defaults = packages.filter(|package| !package["features"]["default"].is_null());
+    assert_none(
+        "a default feature breaks manifests that turn defaults off; see sim/guest/Cargo.toml for another way:",
+        with_defaults.map(|package| package["name"].to_string()).collect(),
+    );
 }
 
 #[test]

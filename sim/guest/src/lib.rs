@@ -40,7 +40,7 @@
 //! | `abi` | Linux's structures and errors |
 //!
 //! Each uses only those below it, apart from the second row, which all may use. Programs run only on x86-64 Linux with
-//! glibc, and with the default feature `programs`. In any other build, `absent` answers for them.
+//! glibc. Elsewhere `absent` answers for them, as it does with the feature `rt-only` unless `programs` is on too.
 #![cfg_attr(not(supported), allow(dead_code))]
 #![allow(clippy::disallowed_methods, reason = "it stands between the simulation and the host")]
 

@@ -150,6 +150,7 @@ pub trait Scenario: Send + Sync {
 
     /// Whether campaigns may fork its runs instead of repeating their beginnings. That pays for stock programs. Its
     /// trials must be [`Trial::forkable`], and what a run leaves must come back through the trial alone.
+    /// Forks need the feature `sim`. With only `sim-rt`, each run starts from the beginning.
     fn branches(&self) -> bool {
         false
     }
