@@ -89,3 +89,22 @@ fn a_loop_of_system_calls_is_named_unless_it_gets_somewhere() {
     // Slowed down, its last 10,000 rounds would take longer than it has to start.
     assert!(!sandbox.fail_a_write("['./db', 'busy']", "", "", 0).contains("spins"));
 }
+
+#[test]
+fn searches_find_a_crash_after_a_disk_error() {
+    let (sandbox, machine) = (built(), "[[machine]]\nname = 'db'\ncommand = ['./db', 'segv']");
+    let file = format!("faults.recovery = '3s'\n{machine}\n{WORKLOAD}");
+    // In `kinds`, `disk` is the group of faults, and not the technique of that name.
+    sandbox.assert_says(
+        &format!("faults.kinds = ['disk']\n{file}"),
+        1,
+        1,
+        &["SIGSEGV", "technique `mixture`"],
+    );
+
+    sandbox.write("seedstorm.toml", file);
+    let line = "test --seeds 10 --jobs 1 --no-shrink --fail-fast --seed-wall-limit 1h --out out";
+    let mut command = sandbox.command(&Vec::from_iter(line.split(' ')));
+    let screen = crate::Outcome::of(command.env("SEEDSTORM_TECHNIQUES", "disk")).exits_with(1);
+    assert!(screen.contains("SIGSEGV") && screen.contains("technique `disk`"), "{screen}");
+}

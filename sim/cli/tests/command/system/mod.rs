@@ -88,6 +88,13 @@ impl Sandbox {
         assert!(words.iter().all(|words| screen.contains(words)), "{words:?}: {screen}");
     }
 
+    /// The first seed of a technique fails, and says these words. `file` must not name any `kinds`.
+    #[track_caller]
+    fn assert_finds_at_once(&self, technique: &str, file: &str, words: &str) {
+        let file = format!("faults.kinds = ['{technique}']\n{file}");
+        self.assert_says(&file, 1, 1, &[words, &format!("technique `{technique}`")]);
+    }
+
     /// The plan of the first seed that has this technique, and all these words.
     #[track_caller]
     fn plan_of(&self, technique: &str, words: &[&str]) -> seedstorm::Plan {

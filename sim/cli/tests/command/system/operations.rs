@@ -113,6 +113,7 @@ fn a_stop_lands_in_the_window_of_an_operation() {
 }
 
 #[test]
+#[cfg(feature = "second-tier")]
 fn an_operation_meets_the_finished_file_of_its_interrupted_try() {
     let sandbox = Sandbox::new();
     let machine =
@@ -226,4 +227,13 @@ fn a_step_that_never_works_is_given_up_early_if_no_fault_is_to_blame() {
 fn a_next_version_whose_program_is_missing_is_a_mistake_of_the_file() {
     let file = versions("command = './box-v2 --serve'", "kinds = ['upgrade']");
     Sandbox::new().assert_says(&file, 2, 2, &["the `upgrade` of box"]);
+}
+
+#[test]
+fn a_search_finds_an_operation_that_ends_its_server() {
+    let machine = "[[machine]]\nname = 'box'\nready.log = 'is up'\n\
+        command = 'echo is up; until [ -e /data/mess ]; do sleep 1; done; exit 1'\n";
+    let operation = "[[operation]]\nname = 'tidy'\nmachine = 'box'\ncommand = 'touch /data/mess'\n";
+    let file = format!("{machine}{operation}{TRUE}");
+    Sandbox::new().assert_finds_at_once("one_operation", &file, "after the operation tidy");
 }

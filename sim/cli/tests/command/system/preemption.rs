@@ -117,3 +117,8 @@ fn the_smallest_case_names_the_function() {
     let explanation = sandbox.line("explain smallest.toml", 0);
     assert!(explanation.contains("preemption of box in pay,"), "{explanation}");
 }
+
+#[test]
+fn a_search_finds_a_race_between_threads() {
+    races().assert_says(FILE, 1, 1, &["exited with code 1", "technique `preemption`"]);
+}

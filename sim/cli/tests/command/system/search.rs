@@ -128,3 +128,9 @@ fn a_seed_that_never_ends_does_not_outlast_the_time_of_its_campaign() {
     let screen = sandbox.line("test --faults calm --for 2s --jobs 1 --seed-wall-limit 1h --out out", 2);
     assert!(screen.contains("No seed has ended in the time of --for"), "{screen}");
 }
+
+#[test]
+fn restarts_find_a_lock_that_outlives_its_program() {
+    let file = machine("kinds = ['restarts']", &format!("mkdir /data/lock || exit 1; sync; {IDLE}")) + TRUE;
+    Sandbox::new().assert_says(&file, 1, 1, &["box was restarted", "technique `restarts`"]);
+}

@@ -193,3 +193,16 @@ fn open_arrivals_keep_a_rate_that_waiting_clients_miss() {
     assert!(open.rates[0].delivered.abs_diff(2000) <= 20 && open.omissions.is_empty(), "{open:?}");
     assert!(closed.rates[0].delivered < 1600 && closed.omissions.iter().any(|it| it.contains("far less")));
 }
+
+#[test]
+fn a_search_finds_a_leak() {
+    let sandbox = service("descriptors", "'GET /page'", "max_open_files = 250");
+    let file = format!("faults.recovery = '3s'\n{}", sandbox.read("seedstorm.toml"));
+    sandbox.assert_finds_at_once("growth", &file, "front leaks descriptors");
+}
+
+#[test]
+fn a_search_finds_a_name_that_is_looked_up_only_once() {
+    let sandbox = service("resolves_once", "'GET /'", "");
+    sandbox.assert_finds_at_once("deploys", &sandbox.read("seedstorm.toml"), "after new_address");
+}
