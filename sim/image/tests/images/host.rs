@@ -7,6 +7,7 @@ use std::process::{Command, Stdio};
 use tempfile::TempDir;
 
 const WANTED: &str = "IMAGE_TO_FETCH";
+const IS_ALONE: &str = "TEST_IS_ALONE";
 
 pub struct Host {
     home: TempDir,
@@ -24,6 +25,20 @@ fn a_wrong_policy_is_refused() {
         Ok(image) => eprintln!("got {}.", String::from_utf8(image.read("/version").unwrap()).unwrap()),
         Err(error) => eprintln!("error: {error}"),
     }
+}
+
+/// Runs the body of the calling test in a process that runs no other test.
+///
+/// A test needs that if it expects a lock to end when its file is closed. A child that another test starts holds a copy
+/// of every descriptor until its `exec`, and so keeps the lock for that long.
+pub fn in_its_own_process(body: impl FnOnce()) {
+    if std::env::var_os(IS_ALONE).is_some() {
+        return body();
+    }
+    let mut child = Command::new(std::env::current_exe().unwrap());
+    child.args(["--exact", std::thread::current().name().unwrap()]).env(IS_ALONE, "1");
+    let said = String::from_utf8(child.output().unwrap().stdout).unwrap();
+    assert!(said.contains(" 1 passed; 0 failed"), "{said}");
 }
 
 impl Host {

@@ -83,33 +83,39 @@ fn bombs_are_refused_before_they_are_read() {
 
 #[test]
 fn a_full_cache_drops_only_images_that_nobody_uses() {
-    let directory = tempfile::tempdir().unwrap();
-    let cache = Cache::at(directory.path()).unwrap();
-    let make = |name| cache.get_or_merge(name, |_| Ok::<_, ImageError>(())).unwrap();
-    let _used = make("used");
-    make("idle");
-    // Holes count, and take no room.
-    for name in ["used", "idle"] {
-        std::fs::File::options().write(true).open(cache.path(name)).unwrap().set_len(1 << 40).unwrap();
-    }
-    make("new");
-    assert_eq!(["used", "idle", "new"].map(|name| cache.path(name).exists()), [true, false, true]);
+    host::in_its_own_process(|| {
+        let directory = tempfile::tempdir().unwrap();
+        let cache = Cache::at(directory.path()).unwrap();
+        let make = |name| cache.get_or_merge(name, |_| Ok::<_, ImageError>(())).unwrap();
+        let _used = make("used");
+        make("idle");
+        // Holes count, and take no room.
+        for name in ["used", "idle"] {
+            std::fs::File::options().write(true).open(cache.path(name)).unwrap().set_len(1 << 40).unwrap();
+        }
+        make("new");
+        assert_eq!(["used", "idle", "new"].map(|name| cache.path(name).exists()), [true, false, true]);
+    });
 }
 
 #[test]
 fn what_an_older_release_has_merged_is_not_used_and_goes_when_room_is_needed() {
-    let directory = tempfile::tempdir().unwrap();
-    let (cache, old) = (Cache::at(directory.path()).unwrap(), |name| directory.path().join(name));
-    std::fs::create_dir(old("app.root")).unwrap();
-    std::fs::write(old("app.lock"), "").and(std::fs::write(old("app.image"), "seedstorm-root-1")).unwrap();
-    std::fs::File::options().write(true).open(old("app.image")).unwrap().set_len(1 << 40).unwrap();
-    assert!(!cache.path("app").exists());
-    assert_ne!(cache.unpacked("app", |_| Ok(())).unwrap().file_name(), old("app.root").file_name());
-    cache.get_or_merge("app", |_| Ok::<_, ImageError>(())).unwrap();
-    assert_eq!(
-        [old("app.image"), old("app.root"), cache.path("app")].map(|it| it.exists()),
-        [false, false, true]
-    );
+    host::in_its_own_process(|| {
+        let directory = tempfile::tempdir().unwrap();
+        let (cache, old) = (Cache::at(directory.path()).unwrap(), |name| directory.path().join(name));
+        std::fs::create_dir(old("app.root")).unwrap();
+        std::fs::write(old("app.lock"), "")
+            .and(std::fs::write(old("app.image"), "seedstorm-root-1"))
+            .unwrap();
+        std::fs::File::options().write(true).open(old("app.image")).unwrap().set_len(1 << 40).unwrap();
+        assert!(!cache.path("app").exists());
+        assert_ne!(cache.unpacked("app", |_| Ok(())).unwrap().file_name(), old("app.root").file_name());
+        cache.get_or_merge("app", |_| Ok::<_, ImageError>(())).unwrap();
+        assert_eq!(
+            [old("app.image"), old("app.root"), cache.path("app")].map(|it| it.exists()),
+            [false, false, true]
+        );
+    });
 }
 
 proptest! {
