@@ -189,6 +189,13 @@ fn the_command_line_is_theirs(newcomer: &Newcomer, seed: &str, hash: &str) {
     assert!(code == Some(0) && stopped.contains("\ncounter    runs"), "{stopped}");
 }
 
+/// `seed` fails with this hash under the tutorial's feature `sim-rt`.
+fn the_full_build_has_the_same_history(newcomer: &Newcomer, seed: &str, hash: &str) {
+    let arguments = ["--features", "seedstorm-runner/sim", "--test", "visits"];
+    let (held, said) = newcomer.test(&arguments, &[("SEEDSTORM_SEED", seed)]);
+    assert!(!held && after(&said, "hash ") == hash, "{hash}: {said}");
+}
+
 /// The word after `before`.
 fn after<'a>(text: &'a str, before: &str) -> &'a str {
     text.split_once(before).and_then(|(_, rest)| rest.split_whitespace().next()).unwrap_or_default()
@@ -253,6 +260,7 @@ fn a_newcomer_finds_the_bug_and_sees_it_again() {
     assert!(again.contains(&format!(", {} events, ", events.lines().count())), "{again}");
 
     the_command_line_is_theirs(&newcomer, seed, after(&said, "hash "));
+    the_full_build_has_the_same_history(&newcomer, seed, after(&said, "hash "));
 
     newcomer.write("tests/misbehaving.rs", MISBEHAVING);
     let (held, said) = newcomer.test(&["--test", "misbehaving", "one_dies"], &[]);

@@ -61,6 +61,7 @@ fn an_id_that_is_no_longer_found_is_no_logout() {
 }
 
 #[test]
+#[cfg(feature = "second-tier")]
 fn a_login_that_no_longer_works_is_damage() {
     let screen = test(PROFILE, "in place", 404, 1);
     assert!(screen.contains("crash 1 failed") && screen.contains("older data is destroyed"), "{screen}");
@@ -88,6 +89,7 @@ fn a_user_who_logs_in_later_excuses_no_damage() {
 }
 
 #[test]
+#[cfg(feature = "second-tier")]
 fn a_long_visit_with_one_write_has_its_trials_before_any_survey_with_a_fault() {
     let (sandbox, reads) = (Sandbox::new(), "{ path = '/notes' },".repeat(24));
     sandbox

@@ -138,6 +138,7 @@ fn a_request_that_answers_with_events_is_put_on_trial() {
 }
 
 #[test]
+#[cfg(feature = "second-tier")]
 fn a_race_that_ends_in_a_server_error_is_a_warning() {
     let sandbox = visit(&[("POST", "/sign-up", 200), ("GET", "/rows", 200)]);
     sandbox.assert_says(&file("races", ""), 2, 0, &["server-error", "`POST /sign-up`", "500"]);
@@ -213,6 +214,7 @@ fn a_code_of_letters_that_is_drawn_in_memory_is_no_damage() {
 }
 
 #[test]
+#[cfg(feature = "second-tier")]
 fn a_call_that_is_no_promise_may_fail() {
     let previews = format!("[[machine]]\nname = 'previews'\nexternal = true\n{PROGRAM}");
     let sandbox = visit(&[("POST", "/bookmark", 200), ("GET", "/rows", 200)]);

@@ -42,6 +42,17 @@ fn a_correct_service_passes_without_a_warning() {
 }
 
 #[test]
+fn each_technique_of_service_finds_a_defect() {
+    for (bug, without, code, words) in [
+        ("nested", "'lifetimes', 'more_data'", 1, "After 24 `POST /orders` at once"),
+        ("stale", "'pools', 'more_data'", 1, "After a month, `POST /orders` gets 503"),
+        ("each", "'pools', 'lifetimes'", 0, "`GET /orders` makes 10 statements after 10 `POST /orders`"),
+    ] {
+        assert_shows(&kiosk(bug, without), (TEST, code), words);
+    }
+}
+
+#[test]
 #[cfg(feature = "second-tier")]
 fn a_thread_that_delivers_a_log_makes_no_retries_of_a_request() {
     let screen = kiosk("ships", "'lifetimes', 'more_data'").line(TEST, 0);
