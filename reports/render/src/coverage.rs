@@ -22,6 +22,11 @@ impl Grid {
         self.trials().filter(|it| it.is_of_the_sweep && !it.outcome.was_tried()).count()
     }
 
+    /// How many races were not possible because the application takes one request at a time.
+    pub(crate) fn races_without_overlap(&self) -> u64 {
+        self.cells.iter().filter(|cell| cell.lacks_overlap && !cell.outcome.was_tried()).count() as u64
+    }
+
     /// For the verdict: `133 of 155 trials ran, on 14 of 14 steps, which is the whole sweep`.
     pub(crate) fn clause(&self) -> String {
         let ([run, all], steps) = (self.progress(), self.steps.len() as u64 + self.untried_writes);

@@ -11,6 +11,7 @@
 //! | `setting`, `prelude` | the state from which the scenes start, and the requests that lead there |
 //! | `kinds` | one file and one row for each kind of trial |
 //! | `state`, `judge` | what an application holds and shows, and whether a scene has damaged that. Both are pure |
+//! | `overlap` | whether the requests of a race have overlapped at all |
 //! | `spec`, `trial` | what a plan says of a trial, and playing the scenes that the judge asks for |
 //! | `finding`, `recipe` | damage in words and lines of source, and as a plan for real processes |
 
@@ -21,6 +22,7 @@ mod judge;
 mod kinds;
 mod lab;
 mod observation;
+mod overlap;
 mod player;
 mod prelude;
 mod recipe;

@@ -26,6 +26,8 @@ type Named = (String, Scene);
 pub enum Ending {
     /// It has so many aims, and none that it has taken has failed.
     Passed(usize),
+    /// None of its races has failed, but the application has taken their requests one at a time.
+    NoOverlap,
     /// The scene of this name has failed.
     Failed(String, Box<Finding>, Option<Recipe>),
     /// A program has ended in this scene, or the fork has not come to its end. The run itself has to show why. A
@@ -178,7 +180,7 @@ impl<'a, L: Lab> Trial<'a, L> {
             Ok((scenes, memory)) => (self.memory = memory, scenes).1,
             Err(ending) => return Ok(ending),
         };
-        let mut stacks = BTreeMap::new();
+        let (mut stacks, mut has_an_alarm) = (BTreeMap::new(), false);
         for named @ (at, own) in &scenes {
             self.judged.push(own.clone());
             let alarms = match answer(&self.player, &mut self.observations, |seen| {
@@ -195,6 +197,7 @@ impl<'a, L: Lab> Trial<'a, L> {
             };
             // The other aims of a job mostly show the same, and are dear. A run that refutes this one goes on to them.
             let is_enough = spec.is_scouting && setting.is_long() && alarms.iter().any(|it| it.flaw.fails());
+            has_an_alarm |= !alarms.is_empty();
             for alarm in alarms {
                 let Some(mut finding) =
                     self.observations.of(&alarm.scene).map(|seen| wording.finding(at, &alarm, &seen))
@@ -217,7 +220,18 @@ impl<'a, L: Lab> Trial<'a, L> {
                 break;
             }
         }
-        Ok(Ending::Passed(self.aims()))
+        Ok(if !has_an_alarm && self.lacks_overlap() {
+            Ending::NoOverlap
+        } else {
+            Ending::Passed(self.aims())
+        })
+    }
+
+    /// All scenes are played even so. An event loop that blocks in one statement may yield before the next.
+    fn lacks_overlap(&self) -> bool {
+        let seen = |scene: &Scene| Some(self.observations.of(&scene.at(self.memory.depth))?.get());
+        self.judged.iter().all(Scene::is_a_race)
+            && self.setting.rehearsal.takes_requests_in_turn(self.judged.iter().filter_map(seen))
     }
 
     /// `stacks` has those that a scout has taken, by what is damaged.

@@ -45,6 +45,9 @@ pub struct Cell {
     /// It was not possible although it has run, since its reference runs allow no verdict.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub is_unjudged: bool,
+    /// It is a race whose requests the application has taken one at a time.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    pub lacks_overlap: bool,
     /// How many of its aims were tried, and how many it has.
     pub aims: [u64; 2],
     /// If not, it is less likely to find anything, and comes after the sweep.
@@ -119,6 +122,7 @@ impl Grid {
         own.aims = [(own.aims[0] + cell.aims[0]).min(all), all];
         own.is_of_the_sweep |= cell.is_of_the_sweep;
         own.is_unjudged |= cell.is_unjudged;
+        own.lacks_overlap |= cell.lacks_overlap;
         own.seeds.extend(cell.seeds);
         if cell.outcome > own.outcome || cell.outcome == own.outcome && own.why.is_empty() {
             (own.outcome, own.why) = (cell.outcome, cell.why);

@@ -28,6 +28,14 @@ pub(super) fn judge_simulation(simulation: &SimulationReport, interrupted: bool,
     if let Some(grid) = grid.filter(|it| it.tried_steps() > 0) {
         parts.insert(0, grid.clause());
     }
+    let races_without_overlap = record.grid.races_without_overlap();
+    if races_without_overlap > 0 {
+        parts.push(format!(
+            "requests could not overlap in {}, so check that the application has as many workers or threads as in \
+             production",
+            plural(races_without_overlap, "race")
+        ));
+    }
     let mut add = |part: String, own: HalfVerdict| {
         // The reason for the verdict comes first.
         if own != HalfVerdict::Held && own.rank() < verdict.rank() {
@@ -45,7 +53,8 @@ pub(super) fn judge_simulation(simulation: &SimulationReport, interrupted: bool,
         Some(grid) if grid.steps.is_empty() && grid.untried_writes == 0 => {
             add("no step of the flow writes, so none was tried".to_owned(), HalfVerdict::Vacuous)
         }
-        Some(grid) if grid.tried_steps() == 0 => {
+        // To take one request at a time is a correct design, so races without overlap are enough for a pass.
+        Some(grid) if grid.tried_steps() == 0 && races_without_overlap == 0 => {
             let next = if grid.trials().next().is_some() { ": run more seeds, or for longer" } else { "" };
             add(format!("no step of the flow was put on trial{next}"), HalfVerdict::Vacuous)
         }

@@ -208,6 +208,10 @@ impl Lab for SimulatedLab<'_> {
         self.context.shared.wiretap.lock().caught
     }
 
+    fn has_an_unread_request(&self) -> bool {
+        self.own_machines(false).into_iter().any(|machine| self.context.signs(machine).has_unread)
+    }
+
     fn release(&self) {
         self.context.shared.wiretap.lock().release(self.context.stage.world());
     }

@@ -67,6 +67,11 @@ impl SimulatedLab<'_> {
         tally.trial.iter_mut().for_each(|it| (it.outcome, it.why) = (outcome, why.to_owned()));
     }
 
+    fn settle_without_overlap(&self) {
+        self.settle(Outcome::NotPossible, "the application reads no other request while the step is held");
+        self.context.shared.tally.lock().trial.iter_mut().for_each(|cell| cell.lacks_overlap = true);
+    }
+
     /// What a trial has covered. If it has ended as unchecked, its last aim was not judged.
     fn count(&self, trial: &Trial<'_, Self>, spec: &TrialSpec, is_unchecked: bool) {
         let context = self.context;
@@ -141,6 +146,10 @@ impl SimulatedLab<'_> {
         );
         let why: String = match ending? {
             Ending::Passed(1..) => return Ok(true),
+            Ending::NoOverlap => {
+                self.settle_without_overlap();
+                return Ok(true);
+            }
             Ending::Passed(0) => lack(spec).into(),
             Ending::Unchecked(why) => {
                 context.shared.tally.lock().trial.iter_mut().for_each(|it| it.is_unjudged = true);

@@ -1,0 +1,52 @@
+//! A race has passed only if the application lets its two requests overlap.
+
+use crate::Sandbox;
+use reports::record::Outcome;
+
+const VISIT: &str = "[[flow]]\n[[flow.step]]\nmethod = 'POST'\npath = '/add'\n[[flow.step]]\npath = '/'";
+const ADVICE: &str = "as many workers or threads as in production";
+
+/// What has come of the one race, and the screen.
+#[track_caller]
+fn race_on(server: &str, code: i32) -> (Outcome, String) {
+    let sandbox = Sandbox::new();
+    sandbox.write("overlap.py", include_str!("overlap.py"));
+    sandbox.write("visit.toml", VISIT);
+    let file = format!(
+        "faults.kinds = ['races']\n[[machine]]\nname = 'api'\nready.tcp = 8080\n\
+         command = ['/usr/bin/python3', '-S', '-B', 'overlap.py', '{server}']\n\
+         [workload]\nkind = 'flows'\nprotocol = 'http'\nport = 8080\nscenario = 'visit.toml'\n"
+    );
+    let screen = sandbox.test(&file, 2, code);
+    let cells = sandbox.report("out/report.json").simulation.unwrap().record().grid.cells;
+    (cells.iter().find(|cell| cell.kind == "race").unwrap().outcome, screen)
+}
+
+#[test]
+fn a_server_that_takes_one_request_at_a_time_has_no_races() {
+    for server in ["one-worker", "one-worker-behind-a-proxy", "blocking-event-loop"] {
+        let (outcome, screen) = race_on(server, 0);
+        assert_eq!(outcome, Outcome::NotPossible, "{server}: {screen}");
+        assert!(
+            screen.contains("requests could not overlap in 1 race") && screen.contains(ADVICE),
+            "{screen}"
+        );
+    }
+}
+
+#[test]
+fn a_rival_that_waits_for_a_lock_has_raced() {
+    for server in ["threads-with-a-mutex", "threads-with-a-transaction"] {
+        let (outcome, screen) = race_on(server, 0);
+        assert!(outcome == Outcome::Passed && !screen.contains(ADVICE), "{server}: {screen}");
+    }
+}
+
+#[test]
+fn the_same_code_fails_where_its_requests_overlap() {
+    for server in ["two-workers", "yielding-event-loop"] {
+        let (outcome, screen) = race_on(server, 1);
+        assert!(outcome == Outcome::Failed && !screen.contains(ADVICE), "{server}: {screen}");
+        assert!(!screen.contains("could not overlap"), "{server}: {screen}");
+    }
+}
