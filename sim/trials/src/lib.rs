@@ -6,7 +6,7 @@
 //! | module | what it holds |
 //! |---|---|
 //! | `lab` | what trials need of a simulation: forks, taps and faults |
-//! | `experiments`, `rehearsal`, `review`, `subjects`, `jobs`, `traffic` | the visit without faults: what each step does and causes, what is wrong with the steps, and which are tried |
+//! | `experiments`, `rehearsal`, `review`, `subjects`, `incidental`, `jobs`, `traffic` | the visit without faults: what each step does and causes, what is wrong with the steps, and which are tried |
 //! | `scene`, `player`, `observation` | one course of events, playing it, and what was seen |
 //! | `setting`, `prelude` | the state from which the scenes start, and the requests that lead there |
 //! | `kinds` | one file and one row for each kind of trial |
@@ -17,6 +17,7 @@
 
 mod experiments;
 mod finding;
+mod incidental;
 mod jobs;
 mod judge;
 mod kinds;

@@ -24,6 +24,8 @@ pub struct Subject {
     pub partners: Vec<String>,
     /// Those of them whose races with it are unlikely to do damage. They are the last.
     pub(crate) distant: Vec<String>,
+    /// Those of them that are [incidental](Self::is_incidental), and fill no cache.
+    pub(crate) incidental_partners: Vec<String>,
     /// Those of them that are reads, and fill a cache.
     pub(crate) caching: Vec<String>,
     /// The later steps that touch the data of its jobs.
@@ -32,6 +34,8 @@ pub struct Subject {
     pub after: Vec<String>,
     /// It repeats an earlier step, changes no data that can be seen, or is a `GET` or perhaps a login.
     pub can_wait: bool,
+    /// It is a page that changes no data of its own, although other steps do.
+    pub(crate) is_incidental: bool,
     /// In system calls.
     pub cost: u64,
     /// A [`fingerprint`] of its name, its statements and what they change.
@@ -183,6 +187,7 @@ impl Rehearsal {
                     }
                     false => is_any_data_seen,
                 },
+                is_incidental: is_any_data_seen && self.is_an_incidental_page(step),
                 cost: part.cost,
                 trace: self.trace(step),
                 is_login: part.effect == Effect::LogsIn,
@@ -214,6 +219,10 @@ impl Rehearsal {
                     .footprint(&self.parts[**it])
                     .any(|(asset, _)| matches!(asset, Asset::Keys(..)) && self.caches.contains(asset))
         };
+        let is_incidental = |partner: &usize| {
+            self.is_an_incidental_page(*partner)
+                && self.footprint(&self.parts[*partner]).all(|(asset, _)| !self.caches.contains(asset))
+        };
         let second_user = self.second_user.as_ref().filter(|it| !it.bound_steps.contains(&step));
         let signed_in = second_user.and_then(|it| it.steps.last()).filter(|it| **it < step);
         let is_read =
@@ -226,6 +235,7 @@ impl Rehearsal {
             fills_a_list: self.writes(step) && !self.lists_of(step).is_empty(),
             partners: [names(&close), names(&distant)].concat(),
             distant: names(&distant),
+            incidental_partners: names(&Vec::from_iter(close.iter().copied().filter(is_incidental))),
             caching: names(&Vec::from_iter(close.iter().chain(&distant).filter(fills_a_cache).copied())),
             followers: names(&self.rivals_of_its_jobs(step)),
             jobs: self.jobs_of(step),

@@ -155,8 +155,12 @@ pub struct Wish<'a> {
 pub fn wishes<'a>(technique: &str, subject: &'a Subject) -> Vec<Wish<'a>> {
     let rows = TABLE.into_iter().filter(|(_, row)| row.technique == technique);
     rows.flat_map(|(kind, row)| {
-        let wish =
-            move |(round, rival)| Wish { round, kind, rival, is_likely: (row.is_likely)(subject, rival) };
+        let wish = move |(round, rival)| Wish {
+            round,
+            kind,
+            rival,
+            is_likely: (row.is_likely)(subject, rival) && !subject.defers(kind, rival),
+        };
         (row.turns)(subject).into_iter().map(wish)
     })
     .collect()
@@ -211,8 +215,44 @@ fn once<'a>(has_a_turn: bool, round: usize) -> Vec<Turn<'a>> {
 }
 
 impl Subject {
+    /// Whether a trial follows the sweep because it is about an incidental page.
+    fn defers(&self, kind: TrialKind, rival: Option<&String>) -> bool {
+        // In these kinds one step stands for others, or a session is what is at stake.
+        let is_kept = is_of_service(kind) || matches!(kind, TrialKind::JointStart | TrialKind::Lag);
+        self.is_incidental && !is_kept || rival.is_some_and(|name| self.incidental_partners.contains(name))
+    }
+
     /// Whether there is anything in the step that a fault could break off.
     fn can_be_interrupted(&self) -> bool {
         !self.is_login && !self.is_silent
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    /// All trials of a step, each with whether the sweep has it.
+    fn trials(step: &Subject) -> Vec<(TrialKind, Option<&str>, bool)> {
+        let all = ["races", "interruptions", "durability", "pools"].map(|technique| wishes(technique, step));
+        all.concat().iter().map(|wish| (wish.kind, wish.rival.map(String::as_str), wish.is_likely)).collect()
+    }
+
+    #[test]
+    fn the_trials_of_an_incidental_page_are_deferred_and_none_is_dropped() {
+        let step = Subject {
+            partners: vec!["write".into(), "page".into()],
+            incidental_partners: vec!["page".into()],
+            calls_with_its_reads: true,
+            is_novel: true,
+            ..Subject::default()
+        };
+        assert!(trials(&step).contains(&(TrialKind::Race, Some("write"), true)));
+        assert!(trials(&step).contains(&(TrialKind::Race, Some("page"), false)));
+
+        let page = Subject { is_incidental: true, ..step.clone() };
+        assert_eq!(trials(&page).len(), trials(&step).len());
+        assert!(trials(&page).contains(&(TrialKind::Crowd, None, true)));
+        assert!(trials(&page).iter().all(|(kind, _, is_swept)| *is_swept == is_of_service(*kind)));
     }
 }
