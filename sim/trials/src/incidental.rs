@@ -2,7 +2,7 @@
 //! to be loaded while a worker finishes another step's job. A large application has many, so they follow the sweep. Pure.
 
 use crate::jobs::is_a_worker;
-use crate::rehearsal::{Effect, Rehearsal, bare};
+use crate::rehearsal::{Effect, Rehearsal};
 use seedstorm_protocols::trace::Event;
 
 impl Rehearsal {
@@ -20,11 +20,8 @@ impl Rehearsal {
 
     /// The statements count too, since a job that a page enqueues may have left its queue before the stores are read.
     fn writes_only_sessions_and_caches(&self, step: usize) -> bool {
-        let (page, sessions) = (&self.parts[step], self.sessions());
-        let holds_no_data = |table: &String| {
-            let mut assets = sessions.iter().copied().chain(&self.caches);
-            assets.any(|asset| asset.name() == table || bare(asset.name()) == table)
-        };
+        let (page, sessions) = (&self.parts[step], &self.session_keys);
+        let holds_no_data = |table: &String| sessions.union(&self.caches).any(|asset| asset.name() == table);
         let is_harmless = |event: &Event| {
             !event.is_external
                 && !event.statement.is_opaque
@@ -77,7 +74,7 @@ mod tests {
     }
 
     fn row_in(table: &str) -> Footprint {
-        [(Asset::Table(DATABASE, table.into()), Touch::Added)].into()
+        [(Asset::Keys(DATABASE, table.into()), Touch::Added)].into()
     }
 
     fn page_that_writes(table: &str) -> Part {
@@ -85,11 +82,12 @@ mod tests {
         Part { is_safe: true, effect: Effect::Writes, changes: row_in(table), own, ..Part::default() }
     }
 
-    /// After a login that adds to `tickets`.
+    /// After a login that adds to `wallets` and `tickets`, of which only `tickets` holds sessions.
     fn is_incidental(page: Part) -> bool {
         let rehearsal = Rehearsal {
-            parts: vec![Part { changes: row_in("tickets"), ..Part::default() }, page],
+            parts: vec![Part { changes: &row_in("tickets") | &row_in("wallets"), ..Part::default() }, page],
             credentials: Some(Credentials { probe: 1, refusal: Refusal::default(), login: vec![0] }),
+            session_keys: [Asset::Keys(DATABASE, "tickets".into())].into(),
             fronts: [WEB].into(),
             ..Rehearsal::default()
         };
@@ -97,7 +95,8 @@ mod tests {
     }
 
     #[test]
-    fn the_login_says_what_a_session_is_and_no_name_does() {
+    fn only_the_experiment_says_what_a_session_is() {
+        assert!(!is_incidental(page_that_writes("wallets")));
         assert!(is_incidental(page_that_writes("tickets")));
         assert!(!is_incidental(page_that_writes("sessions")));
     }

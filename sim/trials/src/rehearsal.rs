@@ -161,6 +161,8 @@ pub struct Rehearsal {
     pub(crate) bookkeeping: Footprint,
     /// The keys and files that reads write, and whose loss changes no read.
     pub(crate) caches: BTreeSet<Asset>,
+    /// Those of [`Self::sessions`] that an experiment has confirmed.
+    pub(crate) session_keys: BTreeSet<Asset>,
     pub(crate) credentials: Option<Credentials>,
     /// The shapes of what the application sends while it starts.
     pub(crate) said_at_start: Option<BTreeSet<String>>,

@@ -73,7 +73,7 @@ impl Context {
         try_join_all(hit.into_iter().map(attend)).await.map(drop)
     }
 
-    pub(super) fn signs(&self, index: usize) -> Signs {
+    fn signs(&self, index: usize) -> Signs {
         let (world, machine) = (self.stage.world(), self.machine(index));
         let sockets = world.sockets(machine);
         let port = |address: &Address| if let Address::Ip(it) = address { Some(it.port()) } else { None };

@@ -5,6 +5,7 @@
 //! | `writes` | Does a step write? | The stores are read before it and after it. |
 //! | `credentials` | What logs the user in? | A request is sent without its cookies and tokens, and then after each candidate. |
 //! | `caches` | Is a key or a file data? | It is deleted in a fork, and the reads are compared. |
+//! | `sessions` | Do keys hold sessions? | The user logs in again, and then they are deleted. |
 //! | `second_user` | How does another user get in? | The sign-up and the login are sent again with other values. |
 //! | `repetitions` | By what does a mock know a repeated call? | The call is made again, with one value changed at a time. |
 //! | `schedules` | What runs by the clock? | An hour, a day and a real minute pass in a fork. |
@@ -16,6 +17,7 @@ mod credentials;
 mod repetitions;
 mod schedules;
 mod second_user;
+mod sessions;
 mod writes;
 
 use crate::lab::{Lab, Whereabouts};
@@ -138,7 +140,8 @@ async fn experiment(lab: &impl Lab, all: &mut Rehearsal, answers: &[(Answer, Wal
     all.credentials = credentials::find(lab, all, (answers, &walk)).await;
     casting::cast(all, answers);
     all.second_user = second_user::find(lab, all, answers).await;
-    all.caches = caches::find(lab, all, walk).await;
+    all.caches = caches::find(lab, all, walk.clone()).await;
+    all.session_keys = sessions::find(lab, all, &walk).await;
     casting::cast(all, answers);
     all.key_names = repetitions::find(lab, all).await;
     all.schedules = schedules::find(lab, all).await;
