@@ -27,6 +27,16 @@ impl Grid {
         self.cells.iter().filter(|cell| cell.lacks_overlap && !cell.outcome.was_tried()).count() as u64
     }
 
+    /// A clause for the verdict, if there are such races.
+    pub(crate) fn advice_on_overlap(&self) -> Option<String> {
+        let races = Some(self.races_without_overlap()).filter(|count| *count > 0)?;
+        Some(format!(
+            "requests could not overlap in {}, so check that the application has as many workers or threads as in \
+             production",
+            plural(races, "race")
+        ))
+    }
+
     /// For the verdict: `133 of 155 trials ran, on 14 of 14 steps, which is the whole sweep`.
     pub(crate) fn clause(&self) -> String {
         let ([run, all], steps) = (self.progress(), self.steps.len() as u64 + self.untried_writes);

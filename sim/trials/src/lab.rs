@@ -125,8 +125,8 @@ pub trait Lab {
     fn set_trap(&self, trap: Option<(Aim, Fault)>);
     /// The place among the events of the statement that the trap has caught.
     fn caught(&self) -> Option<usize>;
-    /// Whether a TCP server of the application has a connection that it has not accepted, or bytes that it has not read.
-    fn has_an_unread_request(&self) -> bool;
+    /// Whether a server of the application has a connection that it has not accepted.
+    fn has_a_backlog(&self) -> bool;
     /// Ends a hold or an outage.
     fn release(&self);
     /// Holds all that these machines send, unless they serve the user, and lets go of what was held so far. `None` stands

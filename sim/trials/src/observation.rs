@@ -160,9 +160,9 @@ pub(crate) struct Observation {
     pub(crate) events: Vec<Event>,
     pub(crate) caught: Option<usize>,
     pub(crate) released_ns: u64,
-    /// A request that was sent during the hold got no answer, and a server still had one to read when the hold ended.
+    /// A request that was sent during the hold got no answer, and a connection still waited to be accepted.
     #[serde(default)]
-    pub(crate) has_an_unread_request: bool,
+    pub(crate) has_a_backlog: bool,
     /// When a first start was over.
     #[serde(default)]
     pub(crate) ready_ns: u64,

@@ -22,8 +22,8 @@ impl Rehearsal {
             .then_some(index)
     }
 
-    /// A rival that waits for a lock has begun: the server has read it, or it has made a statement. Unread bytes alone
-    /// prove nothing, since they may be a body that its handler does not need.
+    /// A rival that waits for a lock has begun: the server has accepted it, or it has made a statement. A backlog alone
+    /// proves nothing, since the connection in it may be somebody else's.
     fn was_the_rival_queued(&self, race: &Observation, held: usize) -> bool {
         let upstream = self.forwarding(race).map(|index| &race.events[index].peer);
         let is_work_of_the_rival = |event: &Event| {
@@ -32,7 +32,7 @@ impl Rehearsal {
                 && Some(&event.peer) != upstream
                 && !self.background.contains(event.shape())
         };
-        race.has_an_unread_request
+        race.has_a_backlog
             && race.answers[1].at_ns > race.released_ns
             && !race.events[held + 1..].iter().any(is_work_of_the_rival)
     }

@@ -98,6 +98,17 @@ impl Outcome {
     }
 }
 
+impl Cell {
+    /// Of several runs, the highest counts. A race without overlap is just above a pass, since a run that has held no
+    /// request passes too.
+    fn rank(&self) -> (Outcome, bool) {
+        match self.outcome {
+            Outcome::NotPossible if self.lacks_overlap => (Outcome::Passed, true),
+            outcome => (outcome, false),
+        }
+    }
+}
+
 impl Grid {
     /// Whether the campaign has no trials.
     pub fn is_empty(&self) -> bool {
@@ -122,9 +133,10 @@ impl Grid {
         own.aims = [(own.aims[0] + cell.aims[0]).min(all), all];
         own.is_of_the_sweep |= cell.is_of_the_sweep;
         own.is_unjudged |= cell.is_unjudged;
+        let decides = cell.rank() > own.rank() || cell.rank() == own.rank() && own.why.is_empty();
         own.lacks_overlap |= cell.lacks_overlap;
         own.seeds.extend(cell.seeds);
-        if cell.outcome > own.outcome || cell.outcome == own.outcome && own.why.is_empty() {
+        if decides {
             (own.outcome, own.why) = (cell.outcome, cell.why);
         }
     }
@@ -149,5 +161,28 @@ impl Grid {
     /// The same for the aims of those that have run.
     pub fn aims(&self) -> [u64; 2] {
         [0, 1].map(|place| self.trials().map(|it| it.aims[place]).sum())
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_race_without_overlap_gives_way_to_damage_and_to_no_pass_in_any_order() {
+        let in_turn = Cell { outcome: Outcome::NotPossible, lacks_overlap: true, ..Cell::default() };
+        for (outcome, expected) in [
+            (Outcome::Passed, Outcome::NotPossible),
+            (Outcome::PassedEarlier, Outcome::NotPossible),
+            (Outcome::SetAside, Outcome::SetAside),
+            (Outcome::Failed, Outcome::Failed),
+        ] {
+            let other = Cell { outcome, ..Cell::default() };
+            for runs in [[&in_turn, &other], [&other, &in_turn]] {
+                let mut grid = Grid::default();
+                runs.into_iter().for_each(|run| grid.add(run.clone()));
+                assert_eq!(grid.cells[0].outcome, expected);
+            }
+        }
     }
 }

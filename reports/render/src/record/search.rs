@@ -73,6 +73,9 @@ pub struct Swept {
     traces: BTreeSet<String>,
     /// Of the trials that have passed with those traces.
     passed: BTreeSet<String>,
+    /// Of the races whose requests could not overlap. More workers change no trace, so each campaign tries them again.
+    #[serde(default, skip_serializing_if = "BTreeSet::is_empty")]
+    without_overlap: BTreeSet<String>,
 }
 
 impl Swept {
@@ -94,6 +97,17 @@ impl Swept {
     /// Whether a trial has passed when it last ran.
     pub fn has_passed(&self, trial: u64) -> bool {
         self.passed.contains(&format!("{trial:x}"))
+    }
+
+    /// Whether a trial has passed, or has found nothing for lack of overlap.
+    pub fn is_done(&self, trial: u64) -> bool {
+        self.has_passed(trial) || self.without_overlap.contains(&format!("{trial:x}"))
+    }
+
+    /// Notes a race whose requests could not overlap.
+    pub fn set_without_overlap(&mut self, trial: u64) {
+        self.set_passed(trial, false);
+        self.without_overlap.insert(format!("{trial:x}"));
     }
 
     /// Notes how a trial has ended.
@@ -141,6 +155,7 @@ impl SearchRecord {
         self.kinds.extend(other.kinds);
         self.swept.traces.extend(other.swept.traces);
         self.swept.passed.extend(other.swept.passed);
+        self.swept.without_overlap.extend(other.swept.without_overlap);
         self.untried_sites.retain(|site| other.untried_sites.contains(site));
     }
 

@@ -25,17 +25,13 @@ pub(super) fn judge_simulation(simulation: &SimulationReport, interrupted: bool,
     let ((mut verdict, mut parts), record) =
         (judge_seeds(simulation, interrupted, was_stopped), simulation.record());
     let grid = Some(&record.grid).filter(|it| !it.is_empty());
-    if let Some(grid) = grid.filter(|it| it.tried_steps() > 0) {
+    let races_without_overlap = record.grid.races_without_overlap();
+    if let Some(grid) =
+        grid.filter(|it| it.tried_steps() > 0 || races_without_overlap > 0 && it.rest_of_the_sweep() > 0)
+    {
         parts.insert(0, grid.clause());
     }
-    let races_without_overlap = record.grid.races_without_overlap();
-    if races_without_overlap > 0 {
-        parts.push(format!(
-            "requests could not overlap in {}, so check that the application has as many workers or threads as in \
-             production",
-            plural(races_without_overlap, "race")
-        ));
-    }
+    parts.extend(record.grid.advice_on_overlap());
     let mut add = |part: String, own: HalfVerdict| {
         // The reason for the verdict comes first.
         if own != HalfVerdict::Held && own.rank() < verdict.rank() {

@@ -352,7 +352,7 @@ impl<'a, L: Lab> Player<'a, L> {
             sleep(longer).await;
         }
         if early.is_none() || scene.variation != Variation::Frozen {
-            seen.has_an_unread_request = early.is_none() && self.lab.has_an_unread_request();
+            seen.has_a_backlog = early.is_none() && self.lab.has_a_backlog();
             seen.released_ns = self.lab.now_ns();
             self.lab.release();
         }

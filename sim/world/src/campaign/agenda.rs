@@ -6,7 +6,7 @@ use crate::Strategy;
 use crate::scenario::{Agenda, Item};
 use crate::stuck::Patience;
 use parking_lot::Mutex;
-use reports::record::{Cell, Outcome, Swept};
+use reports::record::{Cell, Grid, Outcome, Swept};
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::atomic::Ordering;
 
@@ -123,8 +123,7 @@ impl Campaign<'_> {
         let Agenda { items, has_more } =
             options.scenario.scenario.agenda(&self.surveys.findings(last).unwrap_or_default());
         // A shard that has no part in the sweep, or a state that has been through it, runs its number of seeds.
-        let is_done =
-            |it: &Item| self.wishes.earlier.as_ref().is_some_and(|all| all.has_passed(it.fingerprint));
+        let is_done = |it: &Item| self.wishes.earlier.as_ref().is_some_and(|all| all.is_done(it.fingerprint));
         let is_to_run = |it: &Item| {
             it.is_of_the_sweep && is_own(&it.seed, limit) && !(self.wishes.next_seed > 0 && is_done(it))
         };
@@ -196,9 +195,14 @@ impl Campaign<'_> {
     }
 
     /// For the next campaign.
-    pub(super) fn note_a_trial(&self, seed: u64, has_passed: bool) {
+    pub(super) fn note_a_trial(&self, seed: u64, has_passed: bool, grid: &Grid) {
         let Progress { items, swept, .. } = &mut *self.progress.lock();
-        items.get(&seed).into_iter().for_each(|item| swept.set_passed(item.fingerprint, has_passed));
+        let Some(item) = items.get(&seed) else { return };
+        if has_passed && grid.cells.iter().any(|cell| cell.lacks_overlap) {
+            swept.set_without_overlap(item.fingerprint);
+        } else {
+            swept.set_passed(item.fingerprint, has_passed);
+        }
     }
 }
 

@@ -148,7 +148,11 @@ impl Campaign<'_> {
     pub(super) fn unless_suspect(&self, (job, took): (usize, Duration), plan: Plan, answer: Answer) -> Fate {
         let (seed, suspicions) = (plan.seed, &answer.evidence.suspicions);
         self.count_aims(seed, answer.evidence.grid.aims()[0]);
-        self.note_a_trial(seed, answer.result.verdict == SeedVerdict::Held && suspicions.is_empty());
+        self.note_a_trial(
+            seed,
+            answer.result.verdict == SeedVerdict::Held && suspicions.is_empty(),
+            &answer.evidence.grid,
+        );
         if suspicions.is_empty() {
             return Fate::Ran((plan, answer).into());
         }
@@ -268,7 +272,7 @@ impl Campaign<'_> {
         // The scout has counted them.
         answer.evidence.grid.cells.iter_mut().for_each(|it| it.aims[0] = 0);
         drop(suspects);
-        self.note_a_trial(seed, answer.result.verdict == SeedVerdict::Held);
+        self.note_a_trial(seed, answer.result.verdict == SeedVerdict::Held, &answer.evidence.grid);
         answer.evidence.add(scout.evidence);
         self.note(&plan, job, &answer);
         Some(Fate::Ran((answer.in_its_place.take().unwrap_or(plan), answer).into()))

@@ -10,6 +10,7 @@ use check::history::Outcome;
 use flate2::Compression;
 use flate2::bufread::{DeflateDecoder, DeflateEncoder};
 use rt::net::TcpStream;
+use rt::sim::net::SocketState;
 use rt::time::{sleep, timeout};
 use seedstorm::guest::census::{self, Resource};
 use seedstorm::plan::WorldKnobs;
@@ -208,8 +209,10 @@ impl Lab for SimulatedLab<'_> {
         self.context.shared.wiretap.lock().caught
     }
 
-    fn has_an_unread_request(&self) -> bool {
-        self.own_machines(false).into_iter().any(|machine| self.context.signs(machine).has_unread)
+    fn has_a_backlog(&self) -> bool {
+        let sockets_of = |machine| self.context.stage.world().sockets(self.context.machine(machine));
+        let mut sockets = self.own_machines(false).into_iter().flat_map(sockets_of);
+        sockets.any(|socket| socket.state == SocketState::Listening && socket.receive_queue > 0)
     }
 
     fn release(&self) {

@@ -68,8 +68,19 @@ impl SimulatedLab<'_> {
     }
 
     fn settle_without_overlap(&self) {
-        self.settle(Outcome::NotPossible, "the application reads no other request while the step is held");
+        self.settle(Outcome::NotPossible, "the application accepts no other request while the step is held");
         self.context.shared.tally.lock().trial.iter_mut().for_each(|cell| cell.lacks_overlap = true);
+    }
+
+    /// Gives the clause for the grid.
+    fn leave_unchecked(&self, setting: &Setting, why: &str) -> String {
+        let (context, name) = (self.context, setting.rehearsal.name(setting.step));
+        context.shared.tally.lock().trial.iter_mut().for_each(|it| it.is_unjudged = true);
+        context.omit(match setting.starts_anew {
+            true => format!("no two instances were started at once: {why}"),
+            false => format!("`{name}` is unchecked: {why}"),
+        });
+        format!("the step is unchecked, since {why}")
     }
 
     /// What a trial has covered. If it has ended as unchecked, its last aim was not judged.
@@ -151,14 +162,7 @@ impl SimulatedLab<'_> {
                 return Ok(true);
             }
             Ending::Passed(0) => lack(spec).into(),
-            Ending::Unchecked(why) => {
-                context.shared.tally.lock().trial.iter_mut().for_each(|it| it.is_unjudged = true);
-                context.omit(match setting.starts_anew {
-                    true => format!("no two instances were started at once: {why}"),
-                    false => format!("`{name}` is unchecked: {why}"),
-                });
-                format!("the step is unchecked, since {why}")
-            }
+            Ending::Unchecked(why) => self.leave_unchecked(&setting, &why),
             Ending::NoFork(why) => {
                 return Err((self.settle(Outcome::NotReached, &why), Halt::Inconclusive(why)).1);
             }

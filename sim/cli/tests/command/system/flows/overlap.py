@@ -33,8 +33,10 @@ def finish(db, request, total):
 
 def answer(client):
     with client, contextlib.suppress(OSError):
-        if request := client.recv(4096):
+        # The rest stays unread while it waits for the mutex, as a large body would.
+        if request := client.recv(4):
             with guard, connect() as db:
+                client.recv(4096)
                 client.sendall(finish(db, request, read(db)))
 
 

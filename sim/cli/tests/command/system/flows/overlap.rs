@@ -6,18 +6,27 @@ use reports::record::Outcome;
 const VISIT: &str = "[[flow]]\n[[flow.step]]\nmethod = 'POST'\npath = '/add'\n[[flow.step]]\npath = '/'";
 const ADVICE: &str = "as many workers or threads as in production";
 
-/// What has come of the one race, and the screen.
-#[track_caller]
-fn race_on(server: &str, code: i32) -> (Outcome, String) {
+fn counter() -> Sandbox {
     let sandbox = Sandbox::new();
     sandbox.write("overlap.py", include_str!("overlap.py"));
     sandbox.write("visit.toml", VISIT);
-    let file = format!(
-        "faults.kinds = ['races']\n[[machine]]\nname = 'api'\nready.tcp = 8080\n\
+    sandbox
+}
+
+fn file(server: &str) -> String {
+    format!(
+        "faults.without = ['interruptions', 'durability', 'pools', 'lifetimes', 'more_data']\n\
+         [[machine]]\nname = 'api'\nready.tcp = 8080\n\
          command = ['/usr/bin/python3', '-S', '-B', 'overlap.py', '{server}']\n\
          [workload]\nkind = 'flows'\nprotocol = 'http'\nport = 8080\nscenario = 'visit.toml'\n"
-    );
-    let screen = sandbox.test(&file, 2, code);
+    )
+}
+
+/// What has come of the one race, and the screen.
+#[track_caller]
+fn race_on(server: &str, code: i32) -> (Outcome, String) {
+    let sandbox = counter();
+    let screen = sandbox.test(&file(server), 2, code);
     let cells = sandbox.report("out/report.json").simulation.unwrap().record().grid.cells;
     (cells.iter().find(|cell| cell.kind == "race").unwrap().outcome, screen)
 }
@@ -27,6 +36,7 @@ fn a_server_that_takes_one_request_at_a_time_has_no_races() {
     for server in ["one-worker", "one-worker-behind-a-proxy", "blocking-event-loop"] {
         let (outcome, screen) = race_on(server, 0);
         assert_eq!(outcome, Outcome::NotPossible, "{server}: {screen}");
+        assert!(screen.contains("0 of the sweep's"), "{screen}");
         assert!(
             screen.contains("requests could not overlap in 1 race") && screen.contains(ADVICE),
             "{screen}"
@@ -48,5 +58,17 @@ fn the_same_code_fails_where_its_requests_overlap() {
         let (outcome, screen) = race_on(server, 1);
         assert!(outcome == Outcome::Failed && !screen.contains(ADVICE), "{server}: {screen}");
         assert!(!screen.contains("could not overlap"), "{server}: {screen}");
+    }
+}
+
+#[test]
+fn the_next_campaign_does_not_take_a_race_without_overlap_for_passed() {
+    for (server, passed) in [("one-worker", 0), ("threads-with-a-mutex", 1)] {
+        let sandbox = counter();
+        sandbox.test(&file(server), 2, 0);
+        let line =
+            "test --baseline out/report.json --seeds 2 --jobs 1 --seed-wall-limit 1h --all-notes --out next";
+        let screen = Vec::from_iter(sandbox.line(line, 0).split_whitespace()).join(" ");
+        assert!(screen.contains(&format!("had not passed before; {passed} had")), "{server}: {screen}");
     }
 }
