@@ -14,8 +14,8 @@ calls! { |thread|
         match operation & FUTEX_CMD_MASK {
             FUTEX_WAIT => thread.futex_wait(word, value, ANY, thread.timeout(timeout, Unit::Nanos)?).await,
             FUTEX_WAIT_BITSET => thread.futex_wait(word, value, third, thread.deadline(timeout, clock)?).await,
-            FUTEX_WAKE => Ok(thread.futex_wake(word, value, ANY)),
-            FUTEX_WAKE_BITSET => Ok(thread.futex_wake(word, value, third)),
+            FUTEX_WAKE => Ok(thread.yield_to(thread.futex_wake(word, value, ANY)).await),
+            FUTEX_WAKE_BITSET => Ok(thread.yield_to(thread.futex_wake(word, value, third)).await),
             FUTEX_CMP_REQUEUE if thread.memory().get::<u32>(word)? != third => fail(EAGAIN),
             FUTEX_REQUEUE | FUTEX_CMP_REQUEUE => Ok(thread.futex_requeue(word, value, other, second)),
             FUTEX_WAKE_OP => {
