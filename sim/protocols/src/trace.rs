@@ -159,6 +159,8 @@ pub struct Trace {
     pub shared_machines: BTreeSet<usize>,
     /// The shapes of what has been sent to servers before the first call of [`Trace::take`].
     pub said_at_start: BTreeSet<String>,
+    /// The first event of each of those shapes.
+    events_at_start: Vec<Event>,
     /// By external machine, what precedes the values by which that was seen to know a repeated call.
     pub key_names: BTreeMap<usize, Vec<String>>,
     /// By connection, with where its server listens.
@@ -180,6 +182,12 @@ impl Trace {
         self.last_sent.clear();
         self.deliveries.clear();
         std::mem::take(&mut self.events)
+    }
+
+    /// One event for each shape in [`Trace::said_at_start`]. `None` if the start has sent too many to keep them all.
+    #[doc(hidden)]
+    pub fn events_at_start(&self) -> Option<&[Event]> {
+        (self.events_at_start.len() < MOST_SHAPES).then_some(&self.events_at_start)
     }
 
     /// The user sends a request.
@@ -347,8 +355,11 @@ impl Trace {
     fn note(&mut self, event: Event) -> bool {
         if self.is_listening {
             self.events.push(event);
-        } else if event.act == Act::Send && self.said_at_start.len() < MOST_SHAPES {
-            self.said_at_start.insert(event.statement.shape);
+        } else if event.act == Act::Send
+            && self.said_at_start.len() < MOST_SHAPES
+            && self.said_at_start.insert(event.statement.shape.clone())
+        {
+            self.events_at_start.push(event);
         }
         self.is_listening
     }

@@ -45,41 +45,40 @@ pub(crate) fn timed_bar(what: &str, lasts: Duration) -> ProgressBar {
     Work { pieces: what.into(), end: End::Time(lasts) }.show()
 }
 
-/// The bar of a campaign's seeds. If that ends with the sweep of a flow, it counts aims instead.
+/// The bar of a campaign's seeds. If that ends with the sweep of a flow, it counts its trials instead.
 #[derive(Clone)]
 pub(crate) struct SeedsBar {
     bar: ProgressBar,
-    counts_aims: bool,
-    /// What it says of the seeds, and of the aims if it does not count them.
+    counts_trials: bool,
+    /// What it says of the seeds, and of the sweep if it does not count them.
     message: Arc<Mutex<[String; 2]>>,
 }
 
 impl SeedsBar {
-    pub(crate) fn new(options: &SweepOptions, counts_aims: bool) -> Self {
+    pub(crate) fn new(options: &SweepOptions, counts_trials: bool) -> Self {
         let bar = match options.lasts {
             Some(lasts) => timed_bar("seeds", lasts),
-            None if counts_aims => Work { pieces: "points".into(), end: End::Estimated }.show(),
+            None if counts_trials => Work { pieces: "trials".into(), end: End::Estimated }.show(),
             None => bar(options.seeds),
         };
-        SeedsBar { bar, counts_aims, message: Arc::default() }
+        SeedsBar { bar, counts_trials, message: Arc::default() }
     }
 
     pub(crate) fn hear(&self, news: News<'_>) {
         match news {
             News::Unconfirmed(words) => self.say(&format!("unconfirmed: {words}")),
-            News::Aims(done, all) if self.counts_aims => {
+            News::Trials(done, all) if self.counts_trials => {
                 self.bar.set_length(all);
                 self.bar.set_position(done);
-                // The boot says nothing about the time that aims take.
+                // The boot says nothing about the time that trials take.
                 if done == 0 {
                     self.bar.reset_elapsed();
                 }
             }
-            News::Aims(done, all) if done < all => {
-                self.set(1, format!("{done} of the sweep's {all} injection points"))
+            News::Trials(done, all) if done < all => {
+                self.set(1, format!("{done} of the sweep's {all} trials"))
             }
-            News::Aims(_, 0) => self.set(1, String::new()),
-            News::Aims(..) => self.set(1, "the sweep is done".to_owned()),
+            News::Trials(..) => self.set(1, "the sweep is done".to_owned()),
         }
     }
 
@@ -90,7 +89,7 @@ impl SeedsBar {
 
     pub(crate) fn count_a_seed(&self, message: String) {
         self.set(0, message);
-        self.bar.inc(u64::from(!self.counts_aims));
+        self.bar.inc(u64::from(!self.counts_trials));
     }
 
     fn set(&self, place: usize, words: String) {

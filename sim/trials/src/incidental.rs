@@ -1,34 +1,43 @@
-//! Pages that are on trial although they change no data of their own. They take a message from the session, or happen
-//! to be loaded while a worker finishes another step's job. A large application has many, so they follow the sweep. Pure.
+//! Steps that are on trial although they change no data of their own. They write to the session, or happen to be loaded
+//! while a worker finishes another step's job. A large application has many, so they follow the sweep. Pure.
 
 use crate::jobs::is_a_worker;
 use crate::rehearsal::{Effect, Rehearsal};
 use seedstorm_protocols::trace::Event;
 
 impl Rehearsal {
-    pub(crate) fn is_an_incidental_page(&self, step: usize) -> bool {
-        let page = &self.parts[step];
-        // One page is on trial for what all pages change, such as a count of views.
-        let stands_for_all_pages = page.effect == Effect::Unknown && !page.may_work_late;
-        // A link that redirects is a command.
-        page.is_safe
-            && !page.redirects()
-            && !stands_for_all_pages
-            && self.writes_only_sessions_and_caches(step)
-            && (!page.may_work_late || self.are_late_writes_by_workers(step))
+    pub(crate) fn is_incidental_step(&self, step: usize) -> bool {
+        let part = &self.parts[step];
+        // Such a step may change memory. Or it is the page that is on trial for what all pages change.
+        let is_unexplained = part.effect == Effect::Unknown && !part.may_work_late;
+        // The statements count too, since a job that a step enqueues may have left its queue before the stores are read.
+        let mut statements = part.own.iter().filter(|event| !self.is_forwarded(step, event));
+        !is_unexplained
+            && !self.changes_data(step)
+            && statements.all(|event| self.is_only_for_sessions_and_caches(event))
+            && (!part.may_work_late || self.are_late_writes_by_workers(step))
     }
 
-    /// The statements count too, since a job that a page enqueues may have left its queue before the stores are read.
-    fn writes_only_sessions_and_caches(&self, step: usize) -> bool {
-        let (page, sessions) = (&self.parts[step], &self.session_keys);
-        let holds_no_data = |table: &String| sessions.union(&self.caches).any(|asset| asset.name() == table);
-        let is_harmless = |event: &Event| {
-            !event.is_external
+    /// Whether an event is known to change nothing else.
+    pub(crate) fn is_only_for_sessions_and_caches(&self, event: &Event) -> bool {
+        let holds_no_data =
+            |table: &String| self.session_keys.union(&self.caches).any(|asset| asset.name() == table);
+        !self.is_news(event)
+            || !event.is_external
                 && !event.statement.is_opaque
                 && self.tables_written(event).into_iter().all(holds_no_data)
-        };
-        self.data_changes(page).all(|(asset, _)| sessions.contains(asset))
-            && page.own.iter().filter(|event| self.is_news(event)).all(is_harmless)
+    }
+
+    /// Whether a proxy only passes the request of a step on to the application.
+    fn is_forwarded(&self, step: usize, event: &Event) -> bool {
+        let mut own =
+            self.parts[step].own.iter().filter(|other| other.actor == event.actor && other.file().is_none());
+        self.fronts.contains(&event.actor)
+            && !event.is_external
+            && !event.statement.is_opaque
+            && self.protocol_of(&event.peer).is_none()
+            && event.shape().starts_with(&format!("{} /", self.parts[step].method))
+            && own.all(|other| std::ptr::eq(other, event))
     }
 
     /// Up to the next command. A machine that has served the page may have gone on in a thread instead.
@@ -46,31 +55,13 @@ impl Rehearsal {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::fixtures::{DATABASE, WEB, WORKER};
     use crate::lab::Asset;
     use crate::observation::Refusal;
     use crate::rehearsal::{Credentials, Footprint, Part, Touch};
-    use seedstorm_protocols::Statement;
-    use seedstorm_protocols::trace::{Act, Cause, Listener, Peer, Traffic};
-
-    const WEB: usize = 0;
-    const WORKER: usize = 1;
-    const DATABASE: usize = 2;
 
     fn write(actor: usize, table: &str) -> Event {
-        Event {
-            at_ns: 0,
-            actor,
-            act: Act::Send,
-            cause: Cause::Request,
-            peer: Peer::Server(DATABASE, Listener::Port(5432)),
-            connection: 1,
-            statement: Statement { writes: vec![table.into()], ..Statement::default() },
-            is_external: false,
-            idempotency_key: None,
-            error: None,
-            is_lost: false,
-            traffic: Traffic::default(),
-        }
+        crate::fixtures::write(actor, DATABASE, table)
     }
 
     fn row_in(table: &str) -> Footprint {
@@ -91,7 +82,7 @@ mod tests {
             fronts: [WEB].into(),
             ..Rehearsal::default()
         };
-        rehearsal.is_an_incidental_page(1)
+        rehearsal.is_incidental_step(1)
     }
 
     #[test]
@@ -102,10 +93,10 @@ mod tests {
     }
 
     #[test]
-    fn a_command_a_job_or_a_call_keeps_a_step_in_the_sweep() {
+    fn a_job_or_a_call_keeps_a_step_in_the_sweep_and_its_method_does_not() {
         let page = || page_that_writes("tickets");
-        assert!(!is_incidental(Part { is_safe: false, ..page() }));
-        assert!(!is_incidental(Part { status: Some(302), ..page() }));
+        assert!(is_incidental(Part { is_safe: false, ..page() }));
+        assert!(is_incidental(Part { status: Some(302), ..page() }));
         assert!(!is_incidental(Part { own: vec![write(WEB, "queue")], ..page() }));
         let call = Event { is_external: true, ..write(WEB, "tickets") };
         assert!(!is_incidental(Part { own: vec![call], ..page() }));

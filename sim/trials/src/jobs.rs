@@ -1,7 +1,7 @@
 //! What the rehearsal has heard of the work that follows a request. Pure.
 
 use crate::observation::Observation;
-use crate::rehearsal::{Rehearsal, bare};
+use crate::rehearsal::{Part, Rehearsal, bare};
 use seedstorm_protocols::trace::{Act, Event, Peer};
 use serde::{Deserialize, Serialize};
 use std::collections::{BTreeMap, BTreeSet};
@@ -23,6 +23,14 @@ pub(crate) fn is_a_worker(machine: usize, events: &[Event], fronts: &BTreeSet<us
     !fronts.contains(&machine) && !events.iter().any(calls_it)
 }
 
+/// Whether a statement comes on the connection that the read itself uses. While a read waits, a job may borrow that.
+fn is_sent_by_the_read(read: &Part, event: &Event) -> bool {
+    let first = read.own.iter().find(|other| (other.actor, &other.peer) == (event.actor, &event.peer));
+    !read.waits
+        && first
+            .is_some_and(|first| first.connection == event.connection && first.statement.writes.is_empty())
+}
+
 /// The machines that send a statement which one with a lower index sends too.
 pub(crate) fn echoing<'e>(events: impl IntoIterator<Item = &'e Event>) -> BTreeSet<usize> {
     let mut actors = BTreeMap::<_, BTreeSet<_>>::new();
@@ -35,13 +43,16 @@ pub(crate) fn echoing<'e>(events: impl IntoIterator<Item = &'e Event>) -> BTreeS
 impl Rehearsal {
     /// What has had an effect from a step up to the next that is no read, and was not part of a request.
     fn tail(&self, step: usize) -> Vec<&Event> {
-        let own = BTreeSet::from_iter(self.data_changes(&self.parts[step]).map(|(it, _)| bare(it.name())));
+        let changed = self.data_changes(&self.parts[step]).map(|(asset, _)| asset);
+        let own = changed.filter(|asset| !self.session_keys.contains(asset));
+        let own = BTreeSet::from_iter(own.map(|asset| bare(asset.name())));
         let reads = self.parts[step + 1..].iter().take_while(|it| it.is_safe);
         // A read that waits for a job hears it too.
         let during = reads.clone().flat_map(|part| {
-            part.own.iter().filter(|it| {
-                !self.fronts.contains(&it.actor)
-                    || it.statement.writes.iter().any(|it| own.contains(bare(it)))
+            part.own.iter().filter(|event| {
+                is_a_worker(event.actor, &part.own, &self.fronts)
+                    || event.statement.writes.iter().any(|table| own.contains(bare(table)))
+                        && !is_sent_by_the_read(part, event)
             })
         });
         let first = &self.parts[step];
@@ -53,12 +64,55 @@ impl Rehearsal {
                     || it.statement.is_opaque
                     || self.is_in_a_journal(it))
         };
+        let unfed = self.unfed_workers(step);
         early
             .chain(&first.late)
             .chain(during)
             .chain(reads.flat_map(|it| &it.late))
             .filter(has_an_effect)
+            .filter(|event| !unfed.contains(&event.actor))
             .collect()
+    }
+
+    /// The workers that get their jobs from a queue to which a step adds nothing. What they do after it is an earlier
+    /// step's job, which has waited for its time.
+    fn unfed_workers(&self, step: usize) -> BTreeSet<usize> {
+        let part = &self.parts[step];
+        let reads = self.parts[step + 1..].iter().take_while(|read| read.is_safe);
+        let events =
+            Vec::from_iter([part].into_iter().chain(reads).flat_map(|it| it.own.iter().chain(&it.late)));
+        let changed = BTreeSet::from_iter(self.data_changes(part).map(|(asset, _)| bare(asset.name())));
+        let mut queues = BTreeMap::<usize, BTreeSet<&Peer>>::new();
+        for delivery in self.events().filter(|event| event.act == Act::Receive && self.is_news(event)) {
+            queues.entry(delivery.actor).or_default().insert(&delivery.peer);
+        }
+        let is_fed = |worker: usize, queues: &BTreeSet<&Peer>| {
+            let feeds_it = |event: &&Event| {
+                let may_enqueue =
+                    queues.contains(&event.peer) && !self.is_only_for_sessions_and_caches(event);
+                event.actor != worker && (may_enqueue || event.is_external)
+            };
+            let polls = self.events().filter(|event| event.actor == worker && !self.is_news(event));
+            !is_a_worker(worker, &part.own, &self.fronts)
+                || events.iter().any(feeds_it)
+                || polls.flat_map(|poll| &poll.statement.reads).any(|table| changed.contains(bare(table)))
+        };
+        queues
+            .into_iter()
+            .filter(|(worker, queues)| !is_fed(*worker, queues))
+            .map(|(worker, _)| worker)
+            .collect()
+    }
+
+    /// The machines that run by the clock, and have no part in the visit.
+    pub(crate) fn schedulers(&self) -> BTreeSet<usize> {
+        let has_a_part = |machine: usize| {
+            let is_called =
+                |event: &Event| matches!(event.peer, Peer::Server(called, _) if called == machine);
+            [&self.fronts, &self.replicas, &self.stores.machines].iter().any(|all| all.contains(&machine))
+                || self.events().any(|event| event.actor == machine || is_called(event))
+        };
+        self.schedules.machines.iter().copied().filter(|machine| !has_a_part(*machine)).collect()
     }
 
     pub(crate) fn jobs_of(&self, step: usize) -> Jobs {
@@ -129,5 +183,54 @@ impl Rehearsal {
         let mut all = Vec::from_iter((step + 1..self.parts.len()).filter(is_a_rival));
         all.sort_by_key(|it| !self.parts[*it].needs.iter().any(|name| part.gives.contains(name)));
         all
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::fixtures::{DATABASE, REDIS, WEB, WORKER, read, rehearsal, step_that_adds_to, write};
+    use crate::lab::Asset;
+
+    fn job() -> Vec<Event> {
+        vec![
+            Event { act: Act::Receive, ..read(WORKER, REDIS, "queue") },
+            write(WORKER, DATABASE, "thumbnails"),
+        ]
+    }
+
+    #[test]
+    fn a_job_belongs_only_to_a_step_that_may_have_enqueued_it() {
+        let jobs = |statement: Event, poll: &str| {
+            let mut step = Part { late: job(), ..step_that_adds_to("orders") };
+            step.own.push(statement);
+            step.late.push(read(WORKER, DATABASE, poll));
+            let mut rehearsal = rehearsal(vec![step]);
+            rehearsal.session_keys.insert(Asset::Keys(REDIS, "sessions".into()));
+            rehearsal.background.insert(format!("read {poll}"));
+            rehearsal.jobs_of(0)
+        };
+        assert_eq!(jobs(write(WEB, REDIS, "queue"), "other"), Jobs::Heard);
+        assert_eq!(jobs(write(WEB, REDIS, "sessions"), "other"), Jobs::None);
+        assert_eq!(jobs(write(WEB, REDIS, "sessions"), "orders"), Jobs::Heard, "its table is an outbox");
+    }
+
+    #[test]
+    fn what_the_next_page_writes_by_itself_is_no_job() {
+        let jobs = |connection, waits| {
+            let own =
+                vec![read(WEB, DATABASE, "tokens"), Event { connection, ..write(WEB, DATABASE, "tokens") }];
+            let page = Part { is_safe: true, waits, own, ..Part::default() };
+            rehearsal(vec![step_that_adds_to("tokens"), page]).jobs_of(0)
+        };
+        assert_eq!([jobs(1, false), jobs(2, false), jobs(1, true)], [Jobs::None, Jobs::Heard, Jobs::Heard]);
+    }
+
+    #[test]
+    fn a_machine_with_a_part_in_the_visit_is_never_paused() {
+        let cron = REDIS + 1;
+        let mut rehearsal = rehearsal(vec![Part { late: job(), ..step_that_adds_to("orders") }]);
+        rehearsal.schedules.machines = [WEB, WORKER, DATABASE, cron].into();
+        assert_eq!(rehearsal.schedulers(), [cron].into());
     }
 }

@@ -134,6 +134,8 @@ pub trait Lab {
     fn mute(&self, machines: Option<&[usize]>);
     /// Lets go of the statements and calls that this has held. From now on it holds all further ones, or none.
     fn hold_calls(&self, holds: bool);
+    /// From now on, a thread that waits for a lock in memory gets it as soon as it is free, or as the seed has it.
+    fn set_fair_locks(&self, are_fair: bool);
     /// When the trap has kept a call from a server that is silent or absent.
     fn attempts(&self) -> Vec<u64>;
     /// Those of the application.
@@ -153,6 +155,8 @@ pub trait Lab {
     fn let_pass(&self, time: Duration);
     /// If time passes right now, children wake before their parents. A parent would take them for dead otherwise.
     fn spare_watchdogs(&self);
+    /// Stops or resumes all programs of a machine, as `SIGSTOP` and `SIGCONT` do.
+    fn set_paused(&self, machine: usize, is_paused: bool);
     /// Kills the machine that is about to do this.
     fn kill(&self, event: &Event);
     /// All machines lose power. An external one does only if it shares a volume with them, and starts again at once.

@@ -7,6 +7,7 @@
 //! |---|---|
 //! | `lab` | what trials need of a simulation: forks, taps and faults |
 //! | `experiments`, `rehearsal`, `review`, `subjects`, `incidental`, `jobs`, `traffic` | the visit without faults: what each step does and causes, what is wrong with the steps, and which are tried |
+//! | `sweep`, `restarts` | the steps that stand for others in the sweep, and the data that no restart touches |
 //! | `scene`, `player`, `observation` | one course of events, playing it, and what was seen |
 //! | `setting`, `prelude` | the state from which the scenes start, and the requests that lead there |
 //! | `kinds` | one file and one row for each kind of trial |
@@ -17,6 +18,8 @@
 
 mod experiments;
 mod finding;
+#[cfg(test)]
+mod fixtures;
 mod incidental;
 mod jobs;
 mod judge;
@@ -28,17 +31,20 @@ mod player;
 mod prelude;
 mod recipe;
 mod rehearsal;
+mod restarts;
 mod review;
 mod scene;
 mod setting;
 mod spec;
 mod state;
 mod subjects;
+mod sweep;
 mod traffic;
 mod trial;
 
 pub use experiments::{rehearse, rehearse_aside};
 pub use finding::{Finding, unmasked};
+pub use judge::Divergence;
 pub use kinds::{Column, Wish, checker, columns, is_of_service, may_find_nothing, title, wishes};
 pub use lab::{Asset, Call, Dumped, Lab, Sample, Stack, Stocks, Whereabouts};
 pub use player::Users;

@@ -6,7 +6,7 @@ use crate::lab::Lab;
 use crate::player::{Player, Users};
 use crate::scene::Request;
 use crate::setting::Setting;
-use crate::spec::TrialSpec;
+use crate::spec::{Aims, TrialSpec};
 use crate::trial::{Ending, answer};
 
 impl Setting {
@@ -20,6 +20,10 @@ impl Setting {
         let kind = kinds::row(spec.kind)?;
         lab.with_trace(|trace| trace.key_names.clone_from(&self.rehearsal.key_names));
         (self.is_patient, self.starts_anew) = (kind.is_patient, kind.starts_anew);
+        // Each tick may start a large program. The second pass and a confirmation let them run.
+        if spec.is_scouting && spec.aims == Aims::Likeliest {
+            self.paused_schedulers = self.rehearsal.schedulers();
+        }
         if kind.has_two_users {
             if let Some(user) = &mut self.rehearsal.second_user
                 && user.own_steps.remove(&self.step)

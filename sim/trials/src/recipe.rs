@@ -137,7 +137,10 @@ fn signs_of(
 ) -> (BTreeMap<Read, Vec<Value>>, bool) {
     let count =
         |seen: &Observation, (read, text): &(Read, String)| seen.state.count(&name(rehearsal, *read), text);
-    let usual = |order: &Order| observations.of(&Scene::reference(order, Depth::Shown));
+    let usual = |order: &Order| {
+        observations
+            .of(&Scene { only_reads: scene.only_reads.clone(), ..Scene::reference(order, Depth::Shown) })
+    };
     // Each allowed order needs a value of its own that tells it from the damage.
     let (mut signs, mut is_decisive) =
         (BTreeSet::new(), !damage.from_each.is_empty() && scene.listed.is_empty());

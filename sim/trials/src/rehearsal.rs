@@ -68,6 +68,9 @@ pub(crate) struct Part {
     pub(crate) has_only_errors: bool,
     #[serde(default)]
     pub(crate) is_unanswered: bool,
+    /// It is sent again until its reply matches.
+    #[serde(default)]
+    pub(crate) waits: bool,
     pub(crate) has_body: bool,
     /// Those of its reply.
     #[serde(default)]
@@ -93,6 +96,9 @@ pub(crate) struct Part {
     /// What has changed in those two times, apart from what changes without any request.
     pub(crate) changes: Footprint,
     pub(crate) late_changes: Footprint,
+    /// The files that it has made and removed again before its reply.
+    #[serde(default)]
+    pub(crate) temporary_files: BTreeSet<Asset>,
 }
 
 impl Part {
@@ -148,6 +154,9 @@ pub(crate) struct Schedules {
     pub(crate) is_unknown: bool,
     /// The replicas that look at that data on the same schedule as another.
     pub(crate) echoing: BTreeSet<usize>,
+    /// The machines of those programs.
+    #[serde(default)]
+    pub(crate) machines: BTreeSet<usize>,
 }
 
 /// The whole visit.
@@ -164,8 +173,8 @@ pub struct Rehearsal {
     /// Those of [`Self::sessions`] that an experiment has confirmed.
     pub(crate) session_keys: BTreeSet<Asset>,
     pub(crate) credentials: Option<Credentials>,
-    /// The shapes of what the application sends while it starts.
-    pub(crate) said_at_start: Option<BTreeSet<String>>,
+    /// What the application sends by itself while it starts and in the minutes after that, if that is known.
+    pub(crate) start: Option<Vec<Event>>,
     pub(crate) second_user: Option<SecondUser>,
     /// The machines that the user's requests go to.
     pub(crate) fronts: BTreeSet<usize>,
@@ -262,6 +271,18 @@ impl Rehearsal {
         self.footprint(part).filter(|(asset, _)| !self.caches.contains(asset))
     }
 
+    /// The files among those changes that outlast the request.
+    pub(crate) fn data_files(&self, step: usize) -> impl Iterator<Item = &Asset> {
+        let part = &self.parts[step];
+        let assets = self.data_changes(part).map(|(asset, _)| asset);
+        assets.filter(|asset| matches!(asset, Asset::File(..)) && !part.temporary_files.contains(asset))
+    }
+
+    /// Whether a step was seen to change more than sessions and caches.
+    pub(crate) fn changes_data(&self, step: usize) -> bool {
+        self.data_changes(&self.parts[step]).any(|(asset, _)| !self.session_keys.contains(asset))
+    }
+
     /// The tables and keys to which a login adds: those of the sessions.
     pub(crate) fn sessions(&self) -> BTreeSet<&Asset> {
         let logins = self.credentials.iter().flat_map(|it| it.login.last());
@@ -288,30 +309,8 @@ impl Rehearsal {
     /// Whether a step is still at work after its reply, or keeps data in files whose meaning only the reads show.
     pub(crate) fn has_loose_ends(&self, step: usize) -> bool {
         let part = &self.parts[step];
-        self.data_changes(part).any(|(asset, _)| matches!(asset, Asset::File(..)))
+        self.data_files(step).next().is_some()
             || part.late.iter().any(|it| self.is_news(it) && (self.is_a_write(it) || it.act == Act::Receive))
-    }
-
-    /// Whether a restart cannot repair what a step leaves in these `tables`. A start on sound data does not tell what a
-    /// start on damaged data does, so it must say nothing but what reads and pollers say anyway. Neither the first request
-    /// with a statement nor any work after a reply may name those tables, or any other that the step changes.
-    pub(crate) fn is_beyond_a_restart(&self, step: usize, tables: &BTreeSet<&str>) -> bool {
-        let of_reads = self.parts.iter().filter(|it| it.effect == Effect::None).flat_map(|it| &it.own);
-        let usual =
-            BTreeSet::from_iter(of_reads.map(Event::shape).chain(self.background.iter().map(String::as_str)));
-        let first = self.parts.iter().map(|it| &it.own).find(|it| it.iter().any(|it| it.act == Act::Send));
-        let unasked = self.parts.iter().flat_map(|it| &it.late).chain(first.into_iter().flatten());
-        let changed =
-            BTreeSet::from_iter(self.data_changes(&self.parts[step]).map(|(it, _)| bare(it.name())));
-        self.said_at_start.as_ref().is_some_and(|all| all.iter().all(|it| usual.contains(&**it)))
-            && self.is_all_stored(step)
-            && !self.has_loose_ends(step)
-            && self.stores.sqlite.is_empty()
-            && self.events().all(|it| !it.statement.is_opaque || it.is_external)
-            && !(0..self.parts.len()).any(|it| self.writes_through_functions(it))
-            && unasked
-                .flat_map(|it| it.statement.reads.iter().chain(&it.statement.writes))
-                .all(|it| it != ANY_TABLE && !tables.contains(bare(it)) && !changed.contains(bare(it)))
     }
 
     /// Whether most of the steps that write add to a table, and none changes its rows: an audit log, say.

@@ -1,5 +1,6 @@
 //! What a rehearsal shows of a flow: its mistakes, and what no trial will check. Pure.
 
+use crate::lab::Asset;
 use crate::player::{MOST_READS, covers, effect_of};
 use crate::rehearsal::{Effect, Part, Rehearsal};
 use crate::subjects::{MOST_OF_AN_ACTION, MOST_SUBJECTS};
@@ -165,6 +166,9 @@ impl Rehearsal {
         let why = |part: &Part| match part.effect {
             Effect::None if part.is_safe && self.data_changes(part).next().is_some() => {
                 Some("it writes only files of a kind that many pages write, and counts as a read".to_owned())
+            }
+            Effect::None if self.footprint(part).any(|(asset, _)| matches!(asset, Asset::File(..))) => {
+                Some("it writes only files that can be lost, so no fault breaks off those writes".to_owned())
             }
             _ if part.is_safe && !part.may_write() => None,
             Effect::None => Some("it changes nothing, and counts as a read".to_owned()),

@@ -160,6 +160,8 @@ pub struct Scene {
     pub(crate) depth: Depth,
     /// Ids that lists show and no reply has given, each with the number of its value. The reads are sent for those too.
     pub(crate) listed: Vec<(usize, String)>,
+    /// If this is not empty, no other reads are sent at the end.
+    pub(crate) only_reads: Vec<usize>,
     /// The reads that are repeated at the end, to see in what they vary by themselves.
     pub(crate) rereads: Vec<usize>,
     /// The first request is acknowledged whatever happens to its jobs, so it has to be done exactly once.
@@ -174,6 +176,8 @@ pub struct Scene {
     pub(crate) waits_s: Vec<u64>,
     /// In a race without an aim: the calls of both requests are held, so that each makes one at a time.
     pub(crate) is_in_step: bool,
+    /// In a race without an aim: both requests arrive at the same moment, and take turns at each lock in memory.
+    pub(crate) has_fair_locks: bool,
     /// It is the control of another scene: all is the same, but for the fault.
     pub(crate) is_spared: bool,
 }
@@ -237,7 +241,9 @@ pub(crate) enum Variation {
 /// How closely the end of a scene is looked at, the cheapest first.
 #[derive(Clone, Copy, Default, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 pub(crate) enum Depth {
-    /// The stores, as soon as they are quiet.
+    /// The stores, as soon as they are quiet, and the replies to the scene's own requests.
+    Bare,
+    /// Also the page that each request redirects to, which may say that it was refused.
     #[default]
     Stored,
     /// The reads too, when work in the background has had its time.

@@ -5,6 +5,7 @@ use crate::rehearsal::Rehearsal;
 use crate::scene::{Order, Request};
 use crate::state::State;
 use serde::{Deserialize, Serialize};
+use std::collections::BTreeSet;
 
 /// What is known before the first scene of a trial.
 #[derive(Default, Serialize, Deserialize)]
@@ -33,6 +34,9 @@ pub struct Setting {
     /// Every scene begins with a first start, on empty disks.
     #[serde(default)]
     pub starts_anew: bool,
+    /// Machines that only run by the clock, and stand still while a scene waits for its jobs.
+    #[serde(default)]
+    pub paused_schedulers: BTreeSet<usize>,
     /// What has been done for the trial before that.
     #[serde(default)]
     pub prelude: Prelude,

@@ -6,9 +6,9 @@ use serde::{Deserialize, Serialize};
 /// Which of its aims a trial takes.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub enum Aims {
-    /// Those that the trace makes likeliest.
+    /// Those that the trace makes likeliest. The trial belongs to the sweep of a long flow.
     Likeliest,
-    /// The rest.
+    /// The rest. Only plans of earlier releases have this.
     Others,
     /// Both.
     #[default]
@@ -37,13 +37,11 @@ pub struct TrialSpec {
     /// Which aims it takes.
     #[serde(default)]
     pub aims: Aims,
-    /// The campaign has trials with outages too.
-    #[serde(default)]
-    pub has_outages: bool,
     /// The file leaves out lost replies.
     #[serde(default)]
     pub spares_replies: bool,
     /// It only suspects: it leaves out the dear experiments that tell damage from noise, and the restart and the day.
+    /// In the sweep it also leaves out the reads, unless `at` names the one scene that is to get them.
     #[serde(default)]
     pub is_scouting: bool,
 }

@@ -2,7 +2,8 @@
 
 use crate::jobs::Jobs;
 use crate::lab::Asset;
-use crate::rehearsal::{Effect, Footprint, Part, Rehearsal, Touch, bare};
+use crate::rehearsal::{Effect, Footprint, Part, Rehearsal, Touch};
+use seedstorm_plan::TrialKind;
 use seedstorm_protocols::pattern::without_numbers;
 use seedstorm_protocols::trace::Act;
 use serde::{Deserialize, Serialize};
@@ -24,7 +25,7 @@ pub struct Subject {
     pub partners: Vec<String>,
     /// Those of them whose races with it are unlikely to do damage. They are the last.
     pub(crate) distant: Vec<String>,
-    /// Those of them that are [incidental](Self::is_incidental), and fill no cache.
+    /// Those of them that are [incidental](Self::is_incidental).
     pub(crate) incidental_partners: Vec<String>,
     /// Those of them that are reads, and fill a cache.
     pub(crate) caching: Vec<String>,
@@ -34,7 +35,7 @@ pub struct Subject {
     pub after: Vec<String>,
     /// It repeats an earlier step, changes no data that can be seen, or is a `GET` or perhaps a login.
     pub can_wait: bool,
-    /// It is a page that changes no data of its own, although other steps do.
+    /// It changes no data of its own, although other steps do.
     pub(crate) is_incidental: bool,
     /// In system calls.
     pub cost: u64,
@@ -60,16 +61,15 @@ pub struct Subject {
     pub(crate) may_use_a_check: bool,
     /// It changes data, and does not only delete.
     pub(crate) may_run_out: bool,
-    /// It updates a table that it reads, as a step does that takes from a stock.
-    pub(crate) updates_what_it_reads: bool,
     /// It is the first on trial, and the application has replicas.
     pub(crate) is_first_on_replicas: bool,
-    /// It or a read that is tried with it calls any server, one that is no database, or one in a new way.
+    /// It or a read that is tried with it calls any server, or one that is no database.
     pub(crate) calls_with_its_reads: bool,
     pub(crate) has_a_dependency: bool,
-    pub(crate) is_novel: bool,
     /// It adds rows that a read asks for.
     pub(crate) fills_a_list: bool,
+    /// The kinds of trial in which it stands for other steps in the sweep.
+    pub(crate) represents: BTreeSet<TrialKind>,
 }
 
 /// Requests on one route are the same action if they change the same things with the same statements.
@@ -187,7 +187,7 @@ impl Rehearsal {
                     }
                     false => is_any_data_seen,
                 },
-                is_incidental: is_any_data_seen && self.is_an_incidental_page(step),
+                is_incidental: is_any_data_seen && self.is_incidental_step(step),
                 cost: part.cost,
                 trace: self.trace(step),
                 is_login: part.effect == Effect::LogsIn,
@@ -204,7 +204,9 @@ impl Rehearsal {
                 ..self.company_of(step)
             }
         };
-        tried.iter().copied().map(subject).collect()
+        let mut subjects = Vec::from_iter(tried.iter().copied().map(subject));
+        self.choose_representatives(&tried, &mut subjects);
+        subjects
     }
 
     /// The fields of a subject that say whom it meets: other steps, jobs, callbacks and users.
@@ -219,19 +221,13 @@ impl Rehearsal {
                     .footprint(&self.parts[**it])
                     .any(|(asset, _)| matches!(asset, Asset::Keys(..)) && self.caches.contains(asset))
         };
-        let is_incidental = |partner: &usize| {
-            self.is_an_incidental_page(*partner)
-                && self.footprint(&self.parts[*partner]).all(|(asset, _)| !self.caches.contains(asset))
-        };
+        let is_incidental = |partner: &usize| self.is_incidental_step(*partner);
         let second_user = self.second_user.as_ref().filter(|it| !it.bound_steps.contains(&step));
         let signed_in = second_user.and_then(|it| it.steps.last()).filter(|it| **it < step);
-        let is_read =
-            |table: &str| part.own.iter().flat_map(|it| &it.statement.reads).any(|it| it == bare(table));
-        let (mut changes, with) = (self.data_changes(part), self.tried_with(step));
+        let with = self.tried_with(step);
         Subject {
             calls_with_its_reads: with.iter().any(|it| self.calls(it.0).next().is_some()),
             has_a_dependency: with.iter().any(|it| self.dependencies(it.0).next().is_some()),
-            is_novel: with.iter().any(|it| it.1),
             fills_a_list: self.writes(step) && !self.lists_of(step).is_empty(),
             partners: [names(&close), names(&distant)].concat(),
             distant: names(&distant),
@@ -249,8 +245,6 @@ impl Rehearsal {
                 && self.writes(step)
                 && (!self.is_all_stored(step)
                     || self.data_changes(part).any(|(_, touch)| *touch != Touch::Removed)),
-            updates_what_it_reads: changes
-                .any(|(it, touch)| matches!(touch, Touch::Updated(_)) && is_read(it.name())),
             ..Subject::default()
         }
     }

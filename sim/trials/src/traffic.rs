@@ -42,7 +42,7 @@ impl Rehearsal {
             .is_some_and(|it| is_in_another_transaction(own, it))
     }
 
-    fn ways(&self, step: usize) -> Ways<'_> {
+    pub(crate) fn ways(&self, step: usize) -> Ways<'_> {
         let events = &self.parts[step].own;
         self.calls(step).map(|(place, it)| (&it.peer, is_in_another_transaction(events, place))).collect()
     }

@@ -2,15 +2,15 @@
 //! itself, where timelines and debuggers see it.
 
 use crate::finding::{Finding, Wording, unmasked};
-use crate::judge::{Alarm, Asked, Judge, Memory, Observations, Stop};
-use crate::kinds;
+use crate::judge::{Alarm, Asked, Divergence, Judge, Memory, Observations, Stop};
+use crate::kinds::{self, Aimed};
 use crate::lab::Lab;
 use crate::observation::Observation;
 use crate::player::{Player, Users};
 use crate::recipe::Recipe;
 use crate::scene::{Depth, Fault, Scene};
 use crate::setting::Setting;
-use crate::spec::TrialSpec;
+use crate::spec::{Aims, TrialSpec};
 use reports::record::{Damage, Source};
 use seedstorm_plan::TrialKind;
 use serde::Deserialize;
@@ -79,20 +79,40 @@ pub(crate) async fn answer<L: Lab, T>(
 }
 
 impl TrialSpec {
+    fn steps(&self, setting: &Setting) -> impl Iterator<Item = usize> {
+        [setting.step].into_iter().chain(self.other)
+    }
+
+    /// Whether only the reads can show what the trial's steps have done.
+    fn needs_reads(&self, setting: &Setting) -> bool {
+        let is_stored = setting.are_stores_readable
+            && self.steps(setting).all(|step| setting.rehearsal.is_all_stored(step));
+        !is_stored || self.is_thorough || !setting.promises.is_empty() || setting.starts_anew
+    }
+
+    /// Where a judge begins who is to give a verdict.
+    fn usual_depth(&self, setting: &Setting) -> Depth {
+        let is_loose = self.kind == TrialKind::PowerLoss && setting.rehearsal.has_loose_ends(setting.step);
+        if self.needs_reads(setting) || is_loose || setting.is_patient { Depth::Shown } else { Depth::Stored }
+    }
+
+    /// The sweep begins with the stores alone, where those tell all that its steps do.
+    fn first_depth(&self, setting: &Setting) -> Depth {
+        let is_bare = self.aims == Aims::Likeliest
+            && !kinds::is_of_service(self.kind)
+            && !self.needs_reads(setting)
+            && setting.rehearsal.changes_data(setting.step);
+        if is_bare { Depth::Bare } else { self.usual_depth(setting) }
+    }
+
     /// A judge who knows what the step does without faults.
     pub(crate) fn first_judge<'a>(
         &self,
         setting: &'a Setting,
         observations: &'a Observations,
     ) -> Asked<Judge<'a>> {
-        let (rehearsal, step) = (&setting.rehearsal, setting.step);
-        let is_loose = self.kind == TrialKind::PowerLoss && rehearsal.has_loose_ends(step);
-        let is_stored = setting.are_stores_readable
-            && [step].into_iter().chain(self.other).all(|it| rehearsal.is_all_stored(it));
-        let needs_reads =
-            !is_stored || is_loose || self.is_thorough || !setting.promises.is_empty() || setting.is_long();
         let mut judge = Judge::new(setting, observations, Memory::default());
-        judge.memory.depth = if needs_reads { Depth::Shown } else { Depth::Stored };
+        judge.memory.depth = self.first_depth(setting);
         let alone = &judge.reference(&[setting.own()], judge.memory.depth)?.answers[0];
         if !alone.is_success {
             return Err(Stop::Unchecked("it has failed in its reference run".into()));
@@ -114,8 +134,11 @@ impl TrialSpec {
         let mut all = (kind.scenes)(&mut judge, self)?;
         all.retain(|it| !self.spares_replies || it.scene.fault != Some(Fault::LostReply));
         judge.memory.aims = all.len();
-        let own = all.into_iter().filter(|it| self.aims.include(it.is_likely));
-        let mut scenes = Vec::from_iter(own.map(|it| (hide(&it.at), it.scene)));
+        let is_wanted = |aimed: &Aimed| match &self.at {
+            Some(at) => !self.is_scouting || hide(&aimed.at) == *at,
+            None => self.aims.include(aimed.is_likely),
+        };
+        let mut scenes = Vec::from_iter(all.into_iter().filter(is_wanted).map(|it| (hide(&it.at), it.scene)));
         scenes.sort_by_key(|(at, _)| Some(at) != self.at.as_ref());
         Ok((scenes, judge.memory))
     }
@@ -130,7 +153,15 @@ impl TrialSpec {
         let mut judge = Judge::new(setting, observations, memory.clone());
         judge.memory.is_confirmed = self.is_confirmed && self.at.as_ref() == Some(at);
         judge.memory.is_scouting = self.is_scouting;
-        let alarms = kinds::row(self.kind).map_or(Ok(Vec::new()), |kind| (kind.judge)(&mut judge, scene))?;
+        let Some(kind) = kinds::row(self.kind) else { return Ok((Vec::new(), judge.memory)) };
+        let is_chosen = self.at.is_some() && memory.depth == Depth::Bare;
+        let mut alarms = if is_chosen { Vec::new() } else { (kind.judge)(&mut judge, scene)? };
+        // A scout leaves a divergence to its campaign, which chooses one scene of each damage for the reads.
+        if is_chosen || !self.is_scouting && judge.memory.divergence.take().is_some() {
+            judge.memory.depth = self.usual_depth(setting);
+            alarms = (kind.judge)(&mut judge, scene)?;
+            judge.memory.depth = memory.depth;
+        }
         Ok((alarms, judge.memory))
     }
 }
@@ -144,6 +175,7 @@ pub struct Trial<'a, L> {
     memory: Memory,
     /// Those of its scenes that have had their turn.
     judged: Vec<Scene>,
+    divergences: Vec<(String, Divergence)>,
 }
 
 impl<'a, L: Lab> Trial<'a, L> {
@@ -157,6 +189,7 @@ impl<'a, L: Lab> Trial<'a, L> {
             observations: Observations::default(),
             memory: Memory::default(),
             judged: Vec::new(),
+            divergences: Vec::new(),
         }
     }
 
@@ -195,6 +228,7 @@ impl<'a, L: Lab> Trial<'a, L> {
                 }
                 Err(ending) => return Ok(ending),
             };
+            self.divergences.extend(self.memory.divergence.take().map(|found| (at.clone(), found)));
             // The other aims of a job mostly show the same, and are dear. A run that refutes this one goes on to them.
             let is_enough = spec.is_scouting && setting.is_long() && alarms.iter().any(|it| it.flaw.fails());
             has_an_alarm |= !alarms.is_empty();
@@ -220,7 +254,7 @@ impl<'a, L: Lab> Trial<'a, L> {
                 break;
             }
         }
-        Ok(if !has_an_alarm && self.lacks_overlap() {
+        Ok(if !has_an_alarm && self.divergences.is_empty() && self.lacks_overlap() {
             Ending::NoOverlap
         } else {
             Ending::Passed(self.aims())
@@ -262,6 +296,11 @@ impl<'a, L: Lab> Trial<'a, L> {
             }
             _ => {}
         }
+    }
+
+    /// What a scout has left for its campaign to look into, each with its aim.
+    pub fn divergences(&self) -> &[(String, Divergence)] {
+        &self.divergences
     }
 
     /// How many of its aims it has taken.

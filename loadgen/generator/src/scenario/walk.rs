@@ -45,6 +45,9 @@ pub struct Step {
     pub user: usize,
     /// It is a message that the server does not answer, so its success acknowledges nothing.
     pub is_unanswered: bool,
+    /// It is sent again until its reply matches.
+    #[doc(hidden)]
+    pub waits: bool,
     /// The pause after it.
     pub think: Duration,
     /// Among the setup and then the load.
@@ -165,6 +168,7 @@ impl Script {
                     user: scenario.call(call).recorded_user.unwrap_or_default(),
                     gives: expected.extracted().collect(),
                     is_unanswered: scenario.call(call).is_unanswered(),
+                    waits: scenario.call(call).wait.is_some(),
                     think: *think.start(),
                     call,
                     flow,

@@ -1,5 +1,5 @@
 //! The trials of flows. Each technique has a list of first ones, and those come before nearly all other seeds. *The sweep*
-//! has each of them once. In a long flow it takes only their likeliest aims, and the others follow in seeds of their own.
+//! has each of them once. In a long flow it has only the likeliest trials and aims, and a second pass then has them all.
 
 use super::draft::{Company, Draft};
 use super::draw::Draw;
@@ -41,9 +41,6 @@ pub(crate) const CHOICES_OF_AIMS: [Aims; 3] = [Aims::Likeliest, Aims::Others, Ai
 /// one more trial comes first for so many system calls of a start.
 const ONE_IN: u64 = 25;
 const CALLS_OF_A_START: u64 = 100;
-/// A power loss restarts every machine, and a store's settings show in any step. So only so many precede the jobs, and only
-/// where the application writes to its disk by itself.
-const EARLY_POWER_LOSSES: u64 = 2;
 /// Times the median cost of a step.
 const DEAR: u64 = 8;
 /// Runs leave a snapshot at so many steps of a flow at most.
@@ -106,9 +103,7 @@ impl Target {
                 first.iter().filter(|it| it.0.is_likely).map(|it| wished(it, Some(Aims::Likeliest), false)),
             );
             let later = first.iter().filter(|it| it.0.kind != TrialKind::Lag);
-            wanted.extend(
-                later.map(|it| wished(it, Some(if it.0.is_likely { Aims::Others } else { Aims::All }), true)),
-            );
+            wanted.extend(later.map(|it| wished(it, Some(Aims::All), true)));
         }
         [wanted, all.iter().map(|it| wished(it, None, false)).collect()]
     }
@@ -170,8 +165,8 @@ impl Target {
 
 impl Search {
     /// All first trials with their turns: the sweep, and then the other aims. Each technique comes as often as it weighs.
-    /// In a long flow, each request races with itself and is broken off before any has edge values, a rival or a prelude.
-    /// Those of service come last, since damage to data weighs more.
+    /// In a long flow, each request races with itself and is broken off before any has a rival or a prelude.
+    /// Its sweep has few trials of service. Elsewhere those come last, since damage to data weighs more.
     fn first_trials<'a>(&self, survey: &'a Survey) -> Vec<(&'static Technique, u64, Wished<'a>)> {
         let mut all = Vec::new();
         for technique in self.techniques().filter(|it| it.class == Class::Flows) {
@@ -181,15 +176,13 @@ impl Search {
             all.extend((0_u64..).zip(first).map(|(turn, it)| {
                 let waits = match it.how {
                     _ if it.aims != Some(Aims::Likeliest) => 0,
-                    TrialKind::PowerLoss if turn >= EARLY_POWER_LOSSES => 2,
-                    TrialKind::PowerLoss => u8::from(survey.subjects[it.place].calls),
-                    TrialKind::EdgeValues => 1,
                     // The jobs of one application mostly share their queue, and how they are acknowledged.
                     TrialKind::JobCrash if first_job == Some(turn) => 0,
-                    _ => u8::from(it.other.is_some() || may_find_nothing(it.how)),
+                    _ => u8::from(it.other.is_some() || may_find_nothing(it.how) || is_of_service(it.how)),
                 };
+                let is_last = is_of_service(it.how) && it.aims != Some(Aims::Likeliest);
                 let place = turn.checked_sub(swept).unwrap_or(turn) * 1000 / technique.weights[0];
-                ((turn >= swept, is_of_service(it.how), waits, place), (technique, turn, it))
+                ((turn >= swept, is_last, waits, place), (technique, turn, it))
             }));
         }
         all.sort_by_key(|(key, _)| *key);

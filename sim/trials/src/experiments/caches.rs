@@ -69,10 +69,16 @@ pub(super) async fn find(lab: &impl Lab, all: &Rehearsal, walk: Walk) -> BTreeSe
             |seen: &Observations| Judge::new(&setting, seen, Memory::default()).can_be_lost(&[], assets);
         answer(&player, &mut observations, question).await.unwrap_or(false)
     };
-    if are_caches(&candidates).await {
-        return candidates.into_iter().collect();
-    }
+    // Sessions would make the others look like data. They are none themselves if a new login shows the same.
+    let (sessions, candidates): (Vec<_>, Vec<_>) =
+        candidates.into_iter().partition(|asset| all.session_keys.contains(asset));
     let mut caches = BTreeSet::new();
+    if !sessions.is_empty() && are_caches(&sessions).await {
+        caches.extend(sessions);
+    }
+    if candidates.is_empty() || are_caches(&candidates).await {
+        return caches.into_iter().chain(candidates).collect();
+    }
     let mut groups = groups(&candidates);
     groups.retain(|it| it.len() < candidates.len());
     // What a write changes too is the likeliest to be data, as the sessions are.

@@ -9,6 +9,7 @@
 //! | `second_user` | How does another user get in? | The sign-up and the login are sent again with other values. |
 //! | `repetitions` | By what does a mock know a repeated call? | The call is made again, with one value changed at a time. |
 //! | `schedules` | What runs by the clock? | An hour, a day and a real minute pass in a fork. |
+//! | `start` | What does a start look at? | The application is left alone for some minutes, in a fork. |
 //! | `casting` | What is each step good for? | None: it follows from the first three. |
 
 mod caches;
@@ -18,6 +19,7 @@ mod repetitions;
 mod schedules;
 mod second_user;
 mod sessions;
+mod start;
 mod writes;
 
 use crate::lab::{Lab, Whereabouts};
@@ -78,9 +80,9 @@ async fn visit(
     tell: impl Fn(usize, Option<&Reply>),
 ) -> Result<Rehearsal, Whereabouts> {
     let (mut walk, mut all, mut answers) = (Walk::default(), Rehearsal::default(), Vec::new());
+    all.start = start::find(lab).await;
     let mut watch = Watch::begin(lab, known).await;
-    (all.said_at_start, all.fronts) =
-        lab.with_trace(|trace| (Some(trace.said_at_start.clone()), trace.shared_machines.clone()));
+    all.fronts = lab.with_trace(|trace| trace.shared_machines.clone());
     for (number, step) in lab.steps().iter().enumerate() {
         let (calls_before, syncs_before, before) = (lab.calls(), lab.syncs(), walk.clone());
         let mut reply = go_on(lab, number, &mut walk).await;
@@ -92,6 +94,7 @@ async fn visit(
         tell(number, reply.as_ref());
         let (failure, cost) = (reply.as_ref().and_then(|it| it.failure.clone()), lab.calls() - calls_before);
         let changes = watch.changes(lab, &own, step.is_safe()).await;
+        let temporary_files = writes::temporary_files(lab, &own);
         if watch.has_missed_a_store && may_begin_again {
             return Err(watch.stores);
         }
@@ -112,6 +115,7 @@ async fn visit(
             failure: failure.map(|it| it.1),
             has_only_errors,
             is_unanswered: step.is_unanswered,
+            waits: step.waits,
             leads_to_a_page: answer.location.is_some(),
             columns: answer.columns().into_iter().cloned().collect(),
             has_body: !answer.sent[1].is_empty(),
@@ -120,6 +124,7 @@ async fn visit(
             cost,
             syncs,
             changes,
+            temporary_files,
             late_changes: watch.changes(lab, &late, true).await,
             own,
             late,
@@ -140,8 +145,8 @@ async fn experiment(lab: &impl Lab, all: &mut Rehearsal, answers: &[(Answer, Wal
     all.credentials = credentials::find(lab, all, (answers, &walk)).await;
     casting::cast(all, answers);
     all.second_user = second_user::find(lab, all, answers).await;
-    all.caches = caches::find(lab, all, walk.clone()).await;
     all.session_keys = sessions::find(lab, all, &walk).await;
+    all.caches = caches::find(lab, all, walk).await;
     casting::cast(all, answers);
     all.key_names = repetitions::find(lab, all).await;
     all.schedules = schedules::find(lab, all).await;

@@ -2,10 +2,10 @@
 
 use crate::jobs::echoing;
 use crate::lab::Lab;
-use crate::player::{A_DAY, A_MINUTE, AN_HOUR};
+use crate::player::{A_DAY, A_MINUTE, AN_HOUR, leap};
 use crate::rehearsal::{Rehearsal, Schedules, bare};
 use rt::time::sleep;
-use seedstorm_protocols::trace::Event;
+use seedstorm_protocols::trace::{Act, Event};
 use std::collections::BTreeSet;
 use std::time::Duration;
 
@@ -18,8 +18,8 @@ fn names(events: &[Event]) -> BTreeSet<String> {
 
 /// At the end of the visit.
 pub(super) async fn find(lab: &impl Lab, all: &Rehearsal) -> Schedules {
-    let heard_after = async |leap| {
-        lab.let_pass(leap);
+    let heard_after = async |time| {
+        leap(lab, time);
         sleep(REST).await;
         lab.with_trace(|trace| trace.take())
     };
@@ -46,6 +46,7 @@ pub(super) async fn find(lab: &impl Lab, all: &Rehearsal) -> Schedules {
             are_daily: seldom.difference(&often).any(|it| data.contains(bare(it))),
             need_real_time: named.difference(&leapt).any(|it| data.contains(bare(it))),
             echoing: echoing(heard().filter(|it| all.is_news(it) && names_data(it))),
+            machines: heard().filter(|event| event.act == Act::Send).map(|event| event.actor).collect(),
             is_unknown: false,
             named,
         }

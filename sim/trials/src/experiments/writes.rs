@@ -6,6 +6,7 @@ use crate::state::touches;
 use seedstorm_protocols::sqlite;
 use seedstorm_protocols::trace::{Account, Act, Event, Peer};
 use std::collections::{BTreeMap, BTreeSet};
+use std::path::Path;
 
 /// Follows the stores through a visit, and finds them on the way.
 pub(super) struct Watch {
@@ -146,6 +147,27 @@ impl Watch {
         }
         stores
     }
+}
+
+/// The files that these events have made and removed again. One that was renamed lives on.
+pub(super) fn temporary_files(lab: &impl Lab, events: &[Event]) -> BTreeSet<Asset> {
+    let mut acts = BTreeMap::<(usize, &str), Vec<Act>>::new();
+    for event in events {
+        if let Some(path) = event.file() {
+            acts.entry((event.actor, path)).or_default().push(event.act);
+        }
+    }
+    // A single change only removes an older file.
+    acts.retain(|_, acts| {
+        acts.len() > 1 && acts.last() == Some(&Act::Change) && !acts.contains(&Act::Rename)
+    });
+    let machines = BTreeSet::from_iter(acts.keys().map(|(machine, _)| *machine));
+    let files =
+        BTreeMap::from_iter(machines.into_iter().map(|machine| (machine, lab.files(machine, |_| false))));
+    let is_gone = |(machine, path): &(usize, &str)| {
+        files[machine].keys().all(|other| !Path::new(other).starts_with(path))
+    };
+    acts.into_keys().filter(is_gone).map(|(machine, path)| Asset::File(machine, path.to_owned())).collect()
 }
 
 async fn dump(lab: &impl Lab) -> BTreeMap<Asset, Vec<String>> {

@@ -179,7 +179,7 @@ impl Judge<'_> {
             return Ok(None);
         };
         let apart = self.reference(&calls, depth)?;
-        let source = |it: &Change| it.place.0.is_shown() || depth == Depth::Stored;
+        let source = |it: &Change| it.place.0.is_shown() || depth <= Depth::Stored;
         if !apart.answers.iter().all(|it| it.status.is_some_and(|it| it < 400))
             || !self.damage(apart, (&whole, depth), &source)?.changes.is_empty()
         {

@@ -4,7 +4,7 @@
 use super::{Asked, Judge};
 use crate::observation::Answer;
 use crate::rehearsal::Replacements;
-use crate::scene::Request;
+use crate::scene::{Depth, Request};
 use crate::state::another;
 use seedstorm_load::walk::{Field, fields};
 use seedstorm_protocols::pattern::is_random;
@@ -15,19 +15,36 @@ const MOST_TRIES: usize = 5;
 /// Headers of HTTP itself, whose values no client makes up for a request.
 const STANDARD: [&str; 7] = ["accept", "authorization", "content-", "if-", "origin", "referer", "user-agent"];
 
-/// The likeliest first: all values that look drawn, each of those, other headers, and the texts in the body.
-fn candidates(answer: &Answer) -> Vec<Replacements> {
+/// Whether a value comes from an earlier reply. A word that follows an escape such as `%2F` begins with its digits.
+fn is_linked(answer: &Answer, value: &str) -> bool {
+    let is_escaped = answer.sent.iter().any(|text| text.contains(&format!("%{value}")));
+    let word = value.get(2..).filter(|_| is_escaped).unwrap_or(value);
+    answer.linked.iter().any(|linked| linked == value || linked.contains(word) && is_random(value))
+}
+
+/// Whether a word only separates the parts of a form.
+fn is_a_boundary(answer: &Answer, word: &str) -> bool {
+    let mut types = answer.headers.iter().filter(|(name, _)| name == "content-type");
+    types.any(|(_, value)| value.contains("boundary=") && value.contains(word.trim_matches('-')))
+}
+
+/// The likeliest first: all values that look drawn, each of those, other headers, and the texts in the body. The sweep
+/// tries only the first of these.
+fn candidates(answer: &Answer, depth: Depth) -> Vec<Replacements> {
     let [path, body] = &answer.sent;
-    let is_own =
-        |value: &str| !answer.linked.iter().any(|it| it == value || it.contains(value) && is_random(value));
+    let is_own = |value: &str| !is_linked(answer, value);
     let headers = Vec::from_iter(
         answer.headers.iter().filter(|it| !STANDARD.iter().any(|name| it.0.starts_with(name))),
     );
     let texts = headers.iter().map(|it| &it.1).chain([path, body]);
     let words =
         texts.flat_map(|it| it.split(|it: char| !it.is_ascii_alphanumeric() && it != '-' && it != '_'));
-    let drawn = BTreeSet::from_iter(words.filter(|it| is_random(it) && is_own(it)));
+    let drawn =
+        BTreeSet::from_iter(words.filter(|it| is_random(it) && is_own(it) && !is_a_boundary(answer, it)));
     let drawn = Vec::from_iter(drawn.into_iter().map(|it| (it.to_owned(), another(it))));
+    if depth == Depth::Bare {
+        return Vec::from_iter((!drawn.is_empty()).then_some(drawn));
+    }
     let mut others =
         Vec::from_iter(headers.iter().map(|(name, value)| (format!("{name}: "), value.clone(), "\r")));
     others
@@ -37,7 +54,11 @@ fn candidates(answer: &Answer) -> Vec<Replacements> {
     });
     let is_typed =
         |it: &Field| it.is_a_text() && is_own(&it.value) && drawn.iter().all(|own| own.0 != it.value);
-    let typed = fields(body).into_iter().filter(is_typed).map(|it| it.replacement(&another(&it.value)));
+    // The parts of a form with files are no fields.
+    let has_parts =
+        body.lines().next().is_some_and(|line| line.starts_with("--") && is_a_boundary(answer, line));
+    let typed = fields(body).into_iter().filter(|it| !has_parts && is_typed(it));
+    let typed = typed.map(|it| it.replacement(&another(&it.value)));
     let others = Vec::from_iter(others.chain(typed));
     let together = (drawn.len() > 1).then(|| drawn.clone());
     together.into_iter().chain(drawn.into_iter().chain(others).map(|it| vec![it])).take(MOST_TRIES).collect()
@@ -51,9 +72,8 @@ impl Judge<'_> {
         if again.is_superset(&first) || !request.replacements.is_empty() || request.body.is_some() {
             return Ok(None);
         }
-        for replacements in
-            candidates(&self.reference(std::slice::from_ref(request), self.memory.depth)?.answers[0])
-        {
+        let alone = self.reference(std::slice::from_ref(request), self.memory.depth)?;
+        for replacements in candidates(&alone.answers[0], self.memory.depth) {
             let fresh = Request { replacements, ..request.clone() };
             let is_accepted =
                 self.reference(&[request.clone(), fresh.clone()], self.memory.depth)?.answers[1].is_success;
@@ -83,7 +103,7 @@ mod tests {
             linked: vec!["0f8fad5b0f8fad5b".into(), "17".into()],
             ..Answer::default()
         };
-        let fresh = Vec::from_iter(candidates(&answer).concat().into_iter().map(|it| it.1));
+        let fresh = Vec::from_iter(candidates(&answer, Depth::Stored).concat().into_iter().map(|it| it.1));
         assert_eq!(fresh, ["1c9e6679-7425-40de", "x-click: l-1\r", "\"mamp\""]);
     }
 }

@@ -61,18 +61,6 @@ impl Judge<'_> {
             && scene.requests.iter().all(|it| self.rehearsal().is_beyond_a_restart(it.step, &tables)))
     }
 
-    /// Whether a step that has failed has left something in the stores, and just what it does in the `other` scene.
-    pub(crate) fn is_damaged_like(&self, scene: &Scene, other: &Scene) -> Asked<bool> {
-        let (seen, orders) = (self.see(scene)?, [Vec::new(), scene.requests.clone()]);
-        if seen.answers[0].is_success
-            || self.nearest(seen, (&orders, Depth::Stored), &|_| true)?.changes.is_empty()
-        {
-            return Ok(false);
-        }
-        let other = self.see(other)?;
-        Ok(!other.answers[0].is_success && self.difference(seen, other, Depth::Stored)?.is_empty())
-    }
-
     /// Whether each order differs in a whole row of the application's data, which no mask of a column takes away.
     pub(super) fn is_beyond_masks(&self, damage: &Damage) -> bool {
         let rehearsal = self.rehearsal();

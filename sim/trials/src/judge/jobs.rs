@@ -74,7 +74,7 @@ impl Course {
 
 impl<'a> Judge<'a> {
     pub(crate) fn judge_as_done_once(&mut self, scene: &Scene) -> Asked<Option<Alarm>> {
-        let scene = scene.at(Depth::Shown);
+        let scene = scene.at(self.memory.depth);
         let seen = self.see(&scene)?;
         self.forget_the_retries();
         let is_acknowledged = scene.requests.iter().zip(&seen.answers).any(|(it, answer)| {
@@ -89,6 +89,9 @@ impl<'a> Judge<'a> {
             let is_an_interruption =
                 matches!(scene.fault, Some(Fault::Kill | Fault::Outage | Fault::LostReply));
             return if is_an_interruption { self.judge(&scene) } else { Ok(None) };
+        } else if scene.depth == Depth::Bare {
+            let orders = self.orders_of_jobs(&scene, seen)?;
+            return self.compare_the_stores_after_a_job(&scene, &orders).map(|()| None);
         } else if let Some(flaw) = self.stuck(&scene, &seen)? {
             return Ok(Some(Alarm::new(&scene, flaw)));
         }
@@ -211,18 +214,18 @@ impl<'a> Judge<'a> {
         let ([first, later], Some(Fault::Stall)) = (&own[..], scene.fault) else { return Ok(vec![own]) };
         let at_once = Request { leaps: 0, ..later.clone() };
         let mut all = vec![own.clone(), vec![first.clone(), Request { overtakes: true, ..at_once.clone() }]];
-        if !self.reference(&all[1], Depth::Shown)?.answers[0].is_success {
+        if !self.reference(&all[1], scene.depth)?.answers[0].is_success {
             return Err(Stop::Unchecked("it is not answered while its job waits".into()));
         }
         let turned = vec![at_once, first.clone()];
         // Only two jobs can end in the other order than their requests.
         if first.step != later.step
             && self.rehearsal().has_jobs(later.step)
-            && self.reference(&turned, Depth::Shown)?.answers.iter().all(|it| it.is_success)
+            && self.reference(&turned, scene.depth)?.answers.iter().all(|it| it.is_success)
         {
             all.push(turned);
         }
-        if !seen.answers[1].is_like(&self.reference(&own, Depth::Shown)?.answers[1]) {
+        if !seen.answers[1].is_like(&self.reference(&own, scene.depth)?.answers[1]) {
             all.push(vec![first.clone()]);
         }
         Ok(all)

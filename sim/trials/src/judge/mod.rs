@@ -7,20 +7,26 @@
 //! | module | what it holds |
 //! |---|---|
 //! | `references` | observations, and how a state differs from those of reference runs |
+//! | `divergence` | the sweep's one question: whether the stores differ |
+//! | `focus` | the few reads that show a damage, so that its experiments need not send the others |
 //! | `replies`, `listings` | whether a request was acknowledged, and the ids that a failed one has left |
 //! | `fresh`, `batches` | a second request with values of its own, and a request that is several |
 //! | `repair`, `chance` | whether a retry or time repairs the damage, and whether it is only noise |
 //! | `jobs` | whether an acknowledged step is done once, whatever has happened to its jobs |
 //! | `start` | whether replicas that start at once leave what they do in turn |
+//! | `leftovers` | what is a cache, and which stored differences are worth no warning |
 //! | `service` | whether the application has stopped serving |
 //! | `grounds` | the stored rows behind the damage, which spare `repair` and `chance` their restarts |
 
 mod batches;
 mod chance;
+mod divergence;
 mod draws;
+mod focus;
 mod fresh;
 mod grounds;
 mod jobs;
+mod leftovers;
 mod listings;
 mod references;
 mod repair;
@@ -28,21 +34,18 @@ mod replies;
 mod service;
 mod start;
 
+pub use divergence::Divergence;
 pub(crate) use jobs::NEVER_FINISHED;
 pub(crate) use references::{Damage, Observations, Seen};
 pub(crate) use service::{MANY_COPIES, seconds};
 
-use crate::lab::Asset;
 use crate::observation::Observation;
 use crate::rehearsal::Rehearsal;
-use crate::scene::{Depth, Fault, Order, Request, Scene, Variation};
+use crate::scene::{Depth, Fault, Order, Scene, Variation};
 use crate::setting::Setting;
 use crate::state::{Change, Place, Source};
 use references::Lesson;
 use std::collections::{BTreeMap, BTreeSet};
-
-/// If no more reads differ, they are all repeated at once.
-const FEW_READS: usize = 3;
 
 /// Why there is no verdict yet.
 pub(crate) enum Stop {
@@ -151,8 +154,13 @@ pub(crate) struct Memory {
     pub(crate) is_confirmed: bool,
     /// See [`crate::TrialSpec::is_scouting`].
     pub(crate) is_scouting: bool,
-    /// What an outage leaves too is judged in the trial of that.
-    pub(crate) trusts_outages: bool,
+    /// What the last scene has left in the stores, if it was judged at [`Depth::Bare`].
+    pub(crate) divergence: Option<Divergence>,
+    /// Whether two requests still have to take turns at a lock in memory. They need not if no hold has met such a lock.
+    /// A confirmation plays no holds, so it has no entry.
+    pub(crate) races_at_a_lock: BTreeMap<Order, bool>,
+    /// See [`Scene::only_reads`].
+    only_reads: Vec<usize>,
     /// How many the trial has.
     pub(crate) aims: usize,
     /// Clauses about what was not checked.
@@ -203,6 +211,9 @@ impl<'a> Judge<'a> {
 
     /// The state must be that of a serial order of the requests, with or without those that were not acknowledged.
     pub(crate) fn judge(&mut self, scene: &Scene) -> Asked<Option<Alarm>> {
+        if self.memory.depth == Depth::Bare {
+            return self.compare_the_stores(scene).map(|()| None);
+        }
         let (depth, first) = (self.memory.depth, scene.at(self.memory.depth));
         let (first, seen) = self.with_listed_ids(&first)?;
         let has_timed_out = seen.answers.iter().any(|it| it.has_timed_out);
@@ -308,10 +319,25 @@ impl<'a> Judge<'a> {
         first: &Damage,
     ) -> Asked<Option<Alarm>> {
         let (scene, seen) = self.with_listed_ids(scene)?;
-        let alarm = |flaw, damage| Ok(Some(Alarm { scene: scene.clone(), flaw, damage }));
         if let Some(flaw) = self.stuck(&scene, &seen)? {
-            return alarm(flaw, Damage::default());
+            return Ok(Some(Alarm::new(&scene, flaw)));
         }
+        let question = |judge: &mut Self| judge.weigh_the_reads(&scene, in_doubt, orders, first);
+        match self.failure_in_few_reads(seen, orders, question)? {
+            Some(failure) => Ok(Some(failure)),
+            None => question(self),
+        }
+    }
+
+    fn weigh_the_reads(
+        &mut self,
+        scene: &Scene,
+        in_doubt: &[usize],
+        orders: &[Order],
+        first: &Damage,
+    ) -> Asked<Option<Alarm>> {
+        let (scene, seen) = self.with_listed_ids(scene)?;
+        let alarm = |flaw, damage| Ok(Some(Alarm { scene: scene.clone(), flaw, damage }));
         let mut shown = self.damage(seen, (orders, Depth::Shown), &is_shown)?;
         let restart = match scene.fault {
             Some(Fault::Kill | Fault::Stop | Fault::Start) => Some(Variation::Restart),
@@ -377,55 +403,5 @@ impl<'a> Judge<'a> {
         self.vary(&scene.requests, Depth::Shown, restart)?;
         let is_masked = self.nearest(done, nothing, &is_shown)?.changes.is_empty();
         Ok(Some(effect).filter(|it| is_masked && !it.changes.is_empty()))
-    }
-
-    /// Whether the reads after an order stay the same if these keys or files are deleted.
-    pub(crate) fn can_be_lost(&mut self, order: &[Request], assets: &[Asset]) -> Asked<bool> {
-        let lost =
-            self.see(&Scene::reference(order, Depth::Shown).varied(Variation::Losing(assets.to_vec())))?;
-        let orders = [order.to_vec()];
-        let mut damage = self.damage(lost, (&orders, Depth::Shown), &is_shown)?;
-        // To repeat reads is dear, and one that differs beyond its own noise decides. A lost session changes them all.
-        let (rehearsal, mut counts) = (self.rehearsal(), BTreeMap::<_, usize>::new());
-        damage.changes.iter().for_each(|it| *counts.entry(rehearsal.read_of(it)).or_default() += 1);
-        if let Some((worst, _)) = counts.iter().max_by_key(|it| it.1).filter(|_| counts.len() > FEW_READS) {
-            let is_in_it = |it: &Change| rehearsal.read_of(it) == *worst;
-            damage.changes.retain(is_in_it);
-            damage = self.without_noise_of_reads(lost, &orders, &damage)?;
-            if damage.changes.iter().any(is_in_it) {
-                return Ok(false);
-            }
-        }
-        Ok(damage.changes.is_empty()
-            || self.without_noise_of_reads(lost, &orders, &damage)?.changes.is_empty())
-    }
-
-    /// The changes that are worth a warning. Tombstones are not, nor are those of sessions, bookkeeping and caches.
-    fn without_leftovers(&mut self, alarm: &Alarm) -> Asked<Vec<Change>> {
-        let (rehearsal, machines) = (self.rehearsal(), &self.setting.machines);
-        let holds = |asset: &Asset, change: &Change| {
-            let rest =
-                change.place.1.strip_prefix(&format!("{}: {}", machines[asset.machine()], asset.name()));
-            rest.is_some_and(|it| it.is_empty() || it.starts_with(' '))
-        };
-        let usual = rehearsal.bookkeeping.iter().map(|(asset, _)| asset);
-        let incidental = Vec::from_iter(usual.chain(&rehearsal.caches).chain(rehearsal.sessions()));
-        let mut changes = alarm.damage.changes.clone();
-        changes.retain(|change| !incidental.iter().any(|asset| holds(asset, change)));
-        if changes.iter().any(|it| it.wanted.is_none()) {
-            let (done, idle) =
-                (self.reference(&alarm.scene.requests, Depth::Shown)?, self.reference(&[], Depth::Shown)?);
-            let usual = self.difference(done, idle, Depth::Shown)?;
-            changes.retain(|change| !usual.iter().any(|it| change.is_a_tombstone_of(it)));
-        }
-        let changed = rehearsal.parts.iter().flat_map(|it| rehearsal.footprint(it)).map(|(asset, _)| asset);
-        for keys in BTreeSet::from_iter(changed.filter(|it| matches!(it, Asset::Keys(..)))) {
-            if changes.iter().any(|it| holds(keys, it))
-                && self.can_be_lost(&alarm.scene.requests, std::slice::from_ref(keys))?
-            {
-                changes.retain(|it| !holds(keys, it));
-            }
-        }
-        Ok(changes)
     }
 }

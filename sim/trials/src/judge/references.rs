@@ -20,8 +20,8 @@ pub(crate) struct Observations {
     differences: RefCell<BTreeMap<Comparison, Vec<Change>>>,
 }
 
-/// All that masks depend on: whether the reads were sent, what the requests have in them, and the lessons.
-type Schooling = (bool, String, Vec<Lesson>);
+/// All that masks depend on: the reads if any were sent, what the requests have in them, and the lessons.
+type Schooling = (Option<Vec<usize>>, String, Vec<Lesson>);
 
 /// Two observations by their places, under masks.
 type Comparison = (Schooling, [usize; 2]);
@@ -88,7 +88,8 @@ pub(super) type Filter<'f> = &'f dyn Fn(&Change) -> bool;
 
 impl<'a> Judge<'a> {
     pub(crate) fn see(&self, scene: &Scene) -> Asked<Seen<'a>> {
-        self.observations.of(scene).ok_or_else(|| Stop::Needs(scene.clone().into()))
+        let scene = self.in_focus(scene);
+        self.observations.of(&scene).ok_or_else(|| Stop::Needs(scene.into()))
     }
 
     pub(crate) fn reference(&self, order: &[Request], depth: Depth) -> Asked<Seen<'a>> {
@@ -97,7 +98,8 @@ impl<'a> Judge<'a> {
 
     fn schooling(&self, depth: Depth) -> Schooling {
         let has_reads = depth > Depth::Stored;
-        (has_reads, self.memory.sent.clone(), self.memory.lessons[usize::from(has_reads)].clone())
+        let reads = has_reads.then(|| self.memory.only_reads.clone());
+        (reads, self.memory.sent.clone(), self.memory.lessons[usize::from(has_reads)].clone())
     }
 
     pub(crate) fn masks(&self, depth: Depth) -> Asked<Rc<Masks>> {
@@ -108,13 +110,13 @@ impl<'a> Judge<'a> {
         if let Some(known) = self.observations.masks.borrow().get(&schooling) {
             return Ok(known.clone());
         }
-        let (has_reads, sent, lessons) = &schooling;
+        let (reads, sent, lessons) = &schooling;
         let before =
-            if *has_reads { &self.reference(&[], Depth::Shown)?.1.state } else { &self.setting.before };
+            if reads.is_some() { &self.reference(&[], Depth::Shown)?.1.state } else { &self.setting.before };
         let (seen, earlier) = (|place: &usize| &self.observations.all[*place].1, lessons.split_last());
         let mut masks = match earlier {
             Some((_, earlier)) => {
-                Masks::clone(&*self.masks_after((*has_reads, sent.clone(), earlier.to_vec()))?)
+                Masks::clone(&*self.masks_after((reads.clone(), sent.clone(), earlier.to_vec()))?)
             }
             None => Masks::new(before, self.setting.now_ms),
         };

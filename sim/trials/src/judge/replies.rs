@@ -88,7 +88,7 @@ impl Judge<'_> {
         let (depth, order) = (self.memory.depth, Vec::from_iter(first.into_iter().chain([request]).cloned()));
         let after = self.reference(&order, depth)?;
         let changes = match first {
-            None if depth == Depth::Stored => {
+            None if depth <= Depth::Stored => {
                 self.masks(depth)?.difference(&after.state, &self.setting.before)
             }
             _ => self.difference(after, self.reference(&order[..order.len() - 1], depth)?, depth)?,

@@ -82,7 +82,7 @@ impl<'a> Judge<'a> {
                 fault: Some(fault),
                 ..Scene::default()
             };
-            Aimed { at: rehearsal.name(step).to_owned(), scene, is_likely: is_novel }
+            Aimed { at: rehearsal.name(step).to_owned(), scene, is_likely: is_novel || step == own.step }
         };
         Ok(rehearsal.tried_with(own.step).into_iter().map(aimed).collect())
     }

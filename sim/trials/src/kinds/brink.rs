@@ -20,7 +20,7 @@ pub(super) const KIND: Kind = Kind {
     title: "race at a limit",
     lack: "the step has no limit that a repetition reaches",
     turns: |step| once(step.may_run_out && !step.is_silent && !step.is_login, 2),
-    is_likely: |step, _| step.updates_what_it_reads,
+    is_likely: |_, _| false,
     prelude: Some(prelude),
     scenes: race::after_a_prelude,
     judge: race::judge,

@@ -9,6 +9,7 @@ use crate::setting::Prelude;
 pub(super) const KIND: Kind = Kind {
     title: "cold cache",
     lack: "no read fills a cache with the step's data",
+    is_likely: |_, _| false,
     turns: |step| {
         step.caching
             .iter()

@@ -27,7 +27,7 @@ fn scenes(judge: &mut Judge<'_>, _: &TrialSpec) -> Asked<Vec<Aimed>> {
     let has_a_job = rehearsal.has_jobs(own.step) && rehearsal.newcomer().is_some();
     let seen = judge
         .reference(std::slice::from_ref(&own), if has_a_job { Depth::Shown } else { judge.memory.depth })?;
-    let (events, is_likely) = (&seen.events, rehearsal.tried_with(own.step).contains(&(own.step, true)));
+    let events = &seen.events;
     let is_work = |it: &Event| {
         rehearsal.is_news(it)
             && (it.act == Act::Send && it.statement.does_work || rehearsal.is_in_a_data_file(it))
@@ -71,7 +71,7 @@ fn scenes(judge: &mut Judge<'_>, _: &TrialSpec) -> Asked<Vec<Aimed>> {
             bystanders,
             ..Scene::default()
         };
-        Aimed { at, scene, is_likely }
+        Aimed { at, scene, is_likely: true }
     };
     let starts = commits.rev().take(MOST_COMMITS).map(|it| (it.0, Fault::Start));
     Ok(stops.map(|it| (it, Fault::Stop)).chain(starts).map(aimed).collect())

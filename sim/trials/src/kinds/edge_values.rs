@@ -13,6 +13,7 @@ pub(super) const KIND: Kind = Kind {
     lack: "the step has no body, or was not heard to write",
     technique: "edge_values",
     checker: "edge-values",
+    is_likely: |_, _| false,
     turns: |step| once(step.has_body && step.can_be_interrupted(), 0),
     scenes,
     judge,

@@ -13,6 +13,7 @@ const MOST_WRITES: usize = 4;
 pub(super) const KIND: Kind = Kind {
     title: "two visits",
     lack: "it takes a second user, and a step that adds rows after another write",
+    is_likely: |_, _| false,
     turns: |step| once(step.has_a_second_user && step.may_use_a_check, 2),
     has_two_users: true,
     scenes,

@@ -4,7 +4,7 @@
 use super::{Aimed, Kind, OF_JOBS, Turn, callback, slow_dependency};
 use crate::jobs::Jobs;
 use crate::judge::{Asked, Judge};
-use crate::scene::{Depth, Fault, Request, Scene};
+use crate::scene::{Fault, Request, Scene};
 use crate::spec::TrialSpec;
 use crate::subjects::Subject;
 
@@ -56,7 +56,7 @@ fn scenes(judge: &mut Judge<'_>, spec: &TrialSpec) -> Asked<Vec<Aimed>> {
         all.extend(judge.aimed_at_its_jobs(spec, Fault::Stall, None)?);
     }
     let rival = Request::from(spec.other.unwrap_or(own.step));
-    let answer = judge.reference(&[own, rival.clone()], Depth::Shown)?.answers[1].clone();
+    let answer = judge.reference(&[own, rival.clone()], judge.memory.depth)?.answers[1].clone();
     if answer.is_success {
         judge.memory.sent += &answer.sent.concat();
         let (remark, is_likely) =

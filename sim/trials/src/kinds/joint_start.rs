@@ -13,6 +13,7 @@ const MOST_AIMS: usize = 5;
 pub(super) const KIND: Kind = Kind {
     title: "joint start",
     lack: "it takes replicas that fill their own stores, and only the first step has it",
+    is_likely: |_, _| false,
     turns: |step| once(step.is_first_on_replicas, 2),
     starts_anew: true,
     scenes,

@@ -129,14 +129,8 @@ const USUAL: Kind = Kind {
 const OF_JOBS: Kind =
     Kind { is_likely: |step, _| step.jobs == Jobs::Heard, is_patient: true, judge: callback::judge, ..USUAL };
 
-/// The same for a kind that asks whether the application keeps serving. Steps that call their servers alike mostly fare alike.
-const OF_SERVICE: Kind = Kind {
-    technique: "pools",
-    checker: "recovery",
-    is_likely: |step, _| step.is_novel,
-    is_of_service: true,
-    ..USUAL
-};
+/// The same for a kind that asks whether the application keeps serving.
+const OF_SERVICE: Kind = Kind { technique: "pools", checker: "recovery", is_of_service: true, ..USUAL };
 
 /// A trial of a step.
 #[derive(Clone, Copy)]
@@ -159,7 +153,10 @@ pub fn wishes<'a>(technique: &str, subject: &'a Subject) -> Vec<Wish<'a>> {
             round,
             kind,
             rival,
-            is_likely: (row.is_likely)(subject, rival) && !subject.defers(kind, rival),
+            is_likely: match row.is_of_service {
+                true => subject.represents.contains(&kind),
+                false => (row.is_likely)(subject, rival) && !subject.defers(kind),
+            },
         };
         (row.turns)(subject).into_iter().map(wish)
     })
@@ -215,11 +212,13 @@ fn once<'a>(has_a_turn: bool, round: usize) -> Vec<Turn<'a>> {
 }
 
 impl Subject {
-    /// Whether a trial follows the sweep because it is about an incidental page.
-    fn defers(&self, kind: TrialKind, rival: Option<&String>) -> bool {
-        // In these kinds one step stands for others, or a session is what is at stake.
-        let is_kept = is_of_service(kind) || matches!(kind, TrialKind::JointStart | TrialKind::Lag);
-        self.is_incidental && !is_kept || rival.is_some_and(|name| self.incidental_partners.contains(name))
+    /// Whether a trial follows the sweep because the step changes no data. Under lag, a session is what is at stake.
+    fn defers(&self, kind: TrialKind) -> bool {
+        self.is_incidental && kind != TrialKind::Lag
+    }
+
+    pub(crate) fn can_have(&self, kind: TrialKind) -> bool {
+        row(kind).is_some_and(|row| !(row.turns)(self).is_empty())
     }
 
     /// Whether there is anything in the step that a fault could break off.
@@ -244,7 +243,7 @@ mod tests {
             partners: vec!["write".into(), "page".into()],
             incidental_partners: vec!["page".into()],
             calls_with_its_reads: true,
-            is_novel: true,
+            represents: [TrialKind::Crowd].into(),
             ..Subject::default()
         };
         assert!(trials(&step).contains(&(TrialKind::Race, Some("write"), true)));
@@ -253,6 +252,6 @@ mod tests {
         let page = Subject { is_incidental: true, ..step.clone() };
         assert_eq!(trials(&page).len(), trials(&step).len());
         assert!(trials(&page).contains(&(TrialKind::Crowd, None, true)));
-        assert!(trials(&page).iter().all(|(kind, _, is_swept)| *is_swept == is_of_service(*kind)));
+        assert!(trials(&page).iter().all(|(kind, _, is_swept)| *is_swept == (*kind == TrialKind::Crowd)));
     }
 }

@@ -16,7 +16,6 @@ pub(super) const KIND: Kind = Kind {
     lack: "the step adds no rows that a read was heard to ask for, or it works only once",
     technique: "more_data",
     turns: |step| once(step.fills_a_list, 0),
-    is_likely: |step, _| !step.can_wait,
     scenes,
     judge,
     ..OF_SERVICE

@@ -4,6 +4,7 @@ use super::{Aimed, Kind, USUAL, once};
 use crate::judge::{Asked, Judge};
 use crate::scene::{Depth, Fault, Scene};
 use crate::spec::TrialSpec;
+use seedstorm_plan::TrialKind;
 
 /// Each takes all unsynced writes of a file one time in two.
 const POWER_LOSSES: u64 = 4;
@@ -14,6 +15,7 @@ pub(super) const KIND: Kind = Kind {
     technique: "durability",
     checker: "lost-write",
     turns: |step| once(!step.is_login && !step.gives_a_credential, 0),
+    is_likely: |step, _| step.represents.contains(&TrialKind::PowerLoss),
     scenes,
     judge: |judge, scene| {
         let alarm = judge.judge(scene)?.map(|it| judge.unless_due_to_a_job(it)).transpose()?;
@@ -29,7 +31,8 @@ fn scenes(judge: &mut Judge<'_>, _: &TrialSpec) -> Asked<Vec<Aimed>> {
         ..Scene::default()
     };
     // What a store loses by its settings, it loses in one step or another. A step's own files have only its own trial.
-    let has_its_own_risk = judge.memory.depth > Depth::Stored;
+    let has_its_own_risk =
+        judge.memory.depth > Depth::Stored || judge.rehearsal().has_loose_ends(judge.setting.step);
     let aimed = |luck| Aimed {
         at: format!("power loss {luck}"),
         scene: scene(luck),

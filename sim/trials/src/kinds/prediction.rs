@@ -28,6 +28,18 @@ impl Rehearsal {
             && !self.writes_through_functions(step)
     }
 
+    /// The tables and keys that a statement writes, without sessions and caches.
+    fn data_written<'e>(&self, event: &'e Event) -> Vec<&'e String> {
+        let mut tables = self.tables_written(event);
+        tables.retain(|table| self.session_keys.union(&self.caches).all(|keys| keys.name() != *table));
+        tables
+    }
+
+    fn writes_only_a_session(&self, event: &Event) -> bool {
+        let is_a_session = |table: &String| self.session_keys.iter().any(|keys| keys.name() == table);
+        !event.statement.writes.is_empty() && event.statement.writes.iter().all(is_a_session)
+    }
+
     /// Whether each of two steps may change what the other reads or overwrites. Without such a cycle, they seldom leave
     /// what no serial order does. Two that only add rows to a table, as to a log, do not meet there.
     pub(crate) fn may_form_a_cycle(&self, [one, other]: [usize; 2]) -> bool {
@@ -37,7 +49,8 @@ impl Rehearsal {
             let named = part.own.iter().flat_map(|event| {
                 self.tables_written(event).into_iter().map(|it| (it.as_str(), is_a_plain_insert(event)))
             });
-            Vec::from_iter(assets.chain(named))
+            let is_a_session = |table: &str| self.session_keys.iter().any(|keys| keys.name() == table);
+            Vec::from_iter(assets.chain(named).filter(|(table, _)| !is_a_session(table)))
         };
         let is_the_same =
             |one: &str, other: &str| bare(one) == bare(other) || [one, other].contains(&ANY_TABLE);
@@ -48,7 +61,9 @@ impl Rehearsal {
                     || changes(victim).iter().any(|it| is_the_same(it.0, table) && !(adds && it.1))
             })
         };
-        [one, other].into_iter().any(|it| !self.is_heard(it) || self.has_loose_ends(it))
+        // What a step reads of a file is not heard.
+        [one, other].into_iter().any(|it| !self.is_heard(it))
+            || [one, other].into_iter().all(|step| self.data_files(step).next().is_some())
             || disturbs(one, other) && disturbs(other, one)
     }
 
@@ -67,10 +82,13 @@ impl Rehearsal {
             it.statement.commits
                 && events
                     .iter()
-                    .any(|own| is_in_one_transaction(own, it) && !self.tables_written(own).is_empty())
+                    .any(|own| is_in_one_transaction(own, it) && !self.data_written(own).is_empty())
         };
         // Something is done by then that no rollback undoes.
-        let gaps = among(&|place| events[..place].iter().any(|it| commits_data(it) || has_an_effect(it)));
+        let gaps = among(&|place| {
+            events[..place].iter().any(|it| commits_data(it) || has_an_effect(it))
+                && !self.writes_only_a_session(&events[place])
+        });
         let calls = among(&|place| events[place].is_external);
         let mut all = match fault {
             Fault::Hold => self.holds((events, places), rival),
@@ -92,12 +110,12 @@ impl Rehearsal {
     /// At a commit, the request has made all its checks, and the rival sees none of its writes. The first commit after a
     /// read of what the rival writes rests on a stale check, and the last one that concerns the rival undoes the most.
     fn holds(&self, (events, places): (&[Event], &[usize]), rival: &[Event]) -> Vec<usize> {
-        let written = BTreeSet::from_iter(rival.iter().flat_map(|it| self.tables_written(it)));
+        let written = BTreeSet::from_iter(rival.iter().flat_map(|it| self.data_written(it)));
         let read = BTreeSet::from_iter(rival.iter().flat_map(|it| &it.statement.reads));
         let transaction = |place: usize| {
             events[..=place].iter().filter(move |it| is_in_one_transaction(it, &events[place]))
         };
-        let tables = |place: usize| Vec::from_iter(transaction(place).flat_map(|it| self.tables_written(it)));
+        let tables = |place: usize| Vec::from_iter(transaction(place).flat_map(|it| self.data_written(it)));
         let mut commits =
             places.iter().copied().filter(|it| events[*it].statement.commits && !tables(*it).is_empty());
         let is_stale = |place: &usize| {

@@ -8,7 +8,7 @@ use crate::scene::{Depth, Fault, Request, Scene, Variation};
 use crate::spec::TrialSpec;
 use crate::subjects::Subject;
 use seedstorm_protocols::pattern::{is_random, replace_words};
-use seedstorm_protocols::trace::Act;
+use seedstorm_protocols::trace::{Act, Event};
 
 const MEETINGS: u64 = 4;
 
@@ -16,16 +16,25 @@ pub(super) const KIND: Kind = Kind {
     title: "race",
     lack: "the step only logs in",
     turns,
-    is_likely: |step, rival| rival.is_none_or(|it| !step.distant.contains(it)),
+    is_likely: conflicts,
     scenes,
     judge,
     ..USUAL
 };
 
-/// The first round has each step with itself, and each further one gives it two more rivals.
+/// The first round has each step with itself, and each further one gives it two more rivals. By the third, it has had all
+/// that it conflicts with.
 fn turns(step: &Subject) -> Vec<Turn<'_>> {
     let rivals = [None].into_iter().chain(step.partners.iter().filter(|_| !step.is_silent).map(Some));
-    rivals.enumerate().filter(|_| !step.is_login).map(|(place, rival)| (place.div_ceil(2), rival)).collect()
+    let round = |index: usize, rival| {
+        let last = if conflicts(step, rival) { 2 } else { usize::MAX };
+        index.div_ceil(2).min(last)
+    };
+    rivals.enumerate().filter(|_| !step.is_login).map(|(index, rival)| (round(index, rival), rival)).collect()
+}
+
+fn conflicts(step: &Subject, rival: Option<&String>) -> bool {
+    rival.is_none_or(|name| !step.distant.contains(name) && !step.incidental_partners.contains(name))
 }
 
 fn scenes(judge: &mut Judge<'_>, spec: &TrialSpec) -> Asked<Vec<Aimed>> {
@@ -85,8 +94,14 @@ pub(super) fn judge(judge: &mut Judge<'_>, scene: &Scene) -> Asked<Vec<Alarm>> {
     } else if scene.is_in_step {
         return Ok(Vec::new());
     }
-    let (damage, scene) = (judge.judge(scene)?, scene.at(judge.memory.depth));
+    let (mut damage, scene) = (judge.judge(scene)?, scene.at(judge.memory.depth));
     let seen = judge.see(&scene)?;
+    if scene.aim.is_some() {
+        let has_met_one = has_met_a_lock_in_memory(judge, &seen);
+        *judge.memory.races_at_a_lock.entry(scene.requests.clone()).or_default() |= has_met_one;
+    } else if damage.is_none() && judge.memory.divergence.is_none() {
+        damage = race_at_the_lock(judge, &scene)?;
+    }
     // A lock in memory cannot be heard, so nothing can aim at the gap between two sections that it guards.
     let (rehearsal, held) = (judge.rehearsal(), seen.caught.map(|place| &seen.events[place]));
     if held.is_some_and(|it| it.file().is_some() && it.act != Act::Sync && rehearsal.sqlite_of(it).is_none())
@@ -98,11 +113,48 @@ pub(super) fn judge(judge: &mut Judge<'_>, scene: &Scene) -> Asked<Vec<Alarm>> {
             "`{name}` is unchecked between two of its writes, since a lock keeps rivals out of both"
         ));
     }
+    let is_sound = damage.is_none() && judge.memory.divergence.is_none();
     let flaw = match server_error(judge, &scene, &seen)? {
-        None if damage.is_none() && are_both_accepted(judge, &scene, &seen)? => Some(Flaw::BothAccepted),
+        None if is_sound && are_both_accepted(judge, &scene, &seen)? => {
+            // The page after a redirect may say otherwise.
+            if scene.depth == Depth::Bare {
+                judge.ask_for_a_closer_look(&scene);
+            }
+            (scene.depth > Depth::Bare).then_some(Flaw::BothAccepted)
+        }
         error => error.map(Flaw::ServerError),
     };
     Ok(flaw.map(|it| Alarm::new(&scene, it)).into_iter().chain(damage).collect())
+}
+
+/// Whether the rival was accepted during the hold, and has then waited without a word to any store.
+fn has_met_a_lock_in_memory(judge: &Judge<'_>, seen: &Observation) -> bool {
+    let Some(held) = seen.caught else { return false };
+    let is_work_of_the_rival = |event: &Event| {
+        event.at_ns < seen.released_ns
+            && event.actor == seen.events[held].actor
+            && (event.act == Act::Lock || judge.rehearsal().is_news(event))
+    };
+    seen.answers[1].at_ns > seen.released_ns
+        && !seen.has_a_backlog
+        && !seen.events[held + 1..].iter().any(is_work_of_the_rival)
+}
+
+/// A request may let go of such a lock between its read and its write, where there is nothing to hold it at. So both
+/// are sent together, and take turns at that lock. This follows the holds, whose findings name a statement.
+fn race_at_the_lock(judge: &mut Judge<'_>, aimless: &Scene) -> Asked<Option<Alarm>> {
+    if judge.memory.races_at_a_lock.get(&aimless.requests) == Some(&false) {
+        return Ok(None);
+    }
+    for salt in 1..MEETINGS {
+        let together = Scene { has_fair_locks: true, ..aimless.varied(Variation::Reseeded(!salt)) };
+        let alarm = judge.judge(&together)?;
+        if alarm.is_some() || judge.memory.divergence.is_some() {
+            return Ok(alarm);
+        }
+    }
+    judge.memory.races_at_a_lock.insert(aimless.requests.clone(), false);
+    Ok(None)
 }
 
 /// A proxy may give up before the user does.

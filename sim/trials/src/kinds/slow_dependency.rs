@@ -6,7 +6,7 @@ use super::{Aimed, Kind, OF_SERVICE, again, once};
 use crate::judge::{Alarm, Asked, Judge, seconds};
 use crate::observation::Observation;
 use crate::player::{AFTERMATH, AN_HOUR};
-use crate::scene::{Aim, Depth, Fault, Scene};
+use crate::scene::{Aim, Fault, Scene};
 use crate::spec::TrialSpec;
 use seedstorm_protocols::trace::{Act, Event, Peer};
 use std::collections::BTreeSet;
@@ -130,8 +130,8 @@ pub(super) fn job_without_a_timeout(judge: &Judge<'_>, scene: &Scene) -> Asked<O
     if scene.fault != Some(Fault::Stall) || scene.requests.len() > 1 {
         return Ok(None);
     }
-    let (scene, rehearsal) = (scene.at(Depth::Shown), judge.rehearsal());
-    let (seen, usual) = (judge.see(&scene)?, judge.reference(&scene.requests, Depth::Shown)?);
+    let (scene, rehearsal) = (scene.at(judge.memory.depth), judge.rehearsal());
+    let (seen, usual) = (judge.see(&scene)?, judge.reference(&scene.requests, scene.depth)?);
     let Some((place, call)) = seen.caught.map(|it| (it, &seen.events[it])) else { return Ok(None) };
     let is_its_work = |it: &&Event| it.actor == call.actor && it.act != Act::Receive && rehearsal.is_news(it);
     let mut usual = usual.events.iter().filter(is_its_work).skip_while(|it| it.shape() != call.shape());

@@ -6,7 +6,7 @@ use super::prediction::is_in_one_transaction;
 use crate::jobs::is_a_worker;
 use crate::judge::{Asked, Judge, Seen};
 use crate::rehearsal::Rehearsal;
-use crate::scene::{Aim, Depth, Fault, Request, Scene};
+use crate::scene::{Aim, Fault, Request, Scene};
 use crate::spec::TrialSpec;
 use seedstorm_protocols::trace::{Act, Event};
 use std::collections::{BTreeMap, BTreeSet};
@@ -34,8 +34,8 @@ fn counts(events: &[Event]) -> BTreeMap<&str, usize> {
 
 impl<'a> Judge<'a> {
     pub(super) fn tail(&self) -> Asked<Tail<'a>> {
-        let (rehearsal, seen) = (self.rehearsal(), self.reference(&[self.setting.own()], Depth::Shown)?);
-        let idle = self.reference(&[], Depth::Shown)?;
+        let (rehearsal, seen) = (self.rehearsal(), self.reference(&[self.setting.own()], self.memory.depth)?);
+        let idle = self.reference(&[], self.memory.depth)?;
         let usual = counts(&idle.events);
         let is_news = |(shape, count): &(&str, usize)| {
             usual

@@ -13,7 +13,7 @@ use seedstorm_protocols::trace::Event;
 use std::collections::VecDeque;
 use std::time::Duration;
 
-/// Past most leases and schedules. A supervisor takes its workers for dead after such a leap, so there are only a few.
+/// Past most leases and schedules.
 pub(crate) const AN_HOUR: Duration = Duration::from_secs(3660);
 /// Of all "leaps", this one passes by itself.
 pub(crate) const A_MINUTE: Duration = Duration::from_secs(62);
@@ -27,7 +27,19 @@ const STALL: usize = 2;
 /// If nothing new is heard so long after a leap, nothing was due.
 const GLIMPSE: Duration = Duration::from_millis(300);
 
+/// Lets time pass at once, without a supervisor taking its workers for dead.
+pub(crate) fn leap(lab: &impl Lab, time: Duration) {
+    lab.spare_watchdogs();
+    lab.let_pass(time);
+}
+
 impl<L: Lab> Player<'_, L> {
+    pub(super) fn pause_schedulers(&self, are_paused: bool) {
+        for machine in &self.setting.paused_schedulers {
+            self.lab.set_paused(*machine, are_paused);
+        }
+    }
+
     pub(super) fn leaps(&self) -> VecDeque<Duration> {
         let schedules = &self.rehearsal.schedules;
         let round = |long, hops| [long].into_iter().chain(std::iter::repeat_n(HOP, hops));
@@ -78,7 +90,7 @@ impl<L: Lab> Player<'_, L> {
             let _ = timeout(time, until(|| was_free && lab.caught().is_some())).await;
         } else {
             seen.held_s += if lab.caught().is_some() && seen.released_ns == 0 { time.as_secs() } else { 0 };
-            lab.let_pass(time);
+            leap(lab, time);
         }
         sleep(GLIMPSE).await;
         // What has been said after earlier leaps too is the housekeeping of a schedule.
@@ -173,9 +185,15 @@ impl<L: Lab> Player<'_, L> {
         }
     }
 
-    /// At the end of a day, if the step has jobs.
-    pub(super) async fn await_janitors(&self) -> Result<(), L::Halt> {
+    /// If the step has jobs, janitors then get their time. A scheduler that is paused otherwise runs once.
+    pub(super) async fn let_a_day_pass(&self) -> Result<(), L::Halt> {
+        self.pause_schedulers(false);
+        leap(self.lab, A_DAY);
         if self.setting.is_patient || self.rehearsal.has_jobs(self.step) {
+            if !self.setting.paused_schedulers.is_empty() {
+                self.settle(Depth::Shown).await;
+                self.pause_schedulers(true);
+            }
             let leaps = self.leaps().into_iter().chain([HOP; MANY_HOPS]).collect();
             self.await_jobs(&Scene::default(), leaps, &mut Observation::default()).await?;
         }

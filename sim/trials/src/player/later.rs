@@ -1,8 +1,8 @@
 //! A step is sent after hours, days or a month have passed under the running programs.
 
-use super::Player;
 use super::strain::RECOVERY;
 use super::user::{ask, insist};
+use super::{Player, leap};
 use crate::lab::Lab;
 use crate::observation::{Answer, Observation};
 use crate::scene::{Depth, Scene, Variation};
@@ -25,8 +25,7 @@ impl<L: Lab> Player<'_, L> {
     }
 
     async fn pass(&self, time: Duration) {
-        self.lab.spare_watchdogs();
-        self.lab.let_pass(time);
+        leap(self.lab, time);
         sleep(BETWEEN_HOPS).await;
     }
 

@@ -14,7 +14,7 @@ mod stored;
 mod strain;
 pub(crate) mod user;
 
-pub(crate) use jobs::{A_MINUTE, AN_HOUR};
+pub(crate) use jobs::{A_MINUTE, AN_HOUR, leap};
 pub(crate) use reads::{MOST_READS, name_of_a_read};
 pub(crate) use stored::{CALLS, covers, effect_of, is_promised};
 pub(crate) use strain::{AFTERMATH, RECOVERY, WARM};
@@ -45,6 +45,7 @@ const LAG: Duration = Duration::from_secs(2);
 const LEAPS: i32 = 40;
 const FIRST_LEAP: Duration = Duration::from_micros(50);
 const LEAP: Duration = Duration::from_millis(130);
+const ARRIVAL: Duration = Duration::from_millis(50);
 const CRASH_LOOP: u64 = 4;
 
 /// What the users have before a step.
@@ -72,6 +73,8 @@ pub(crate) struct Player<'a, L> {
     second: Option<Walk>,
     /// It plays the part of the second user, whose `walk` it has.
     is_second: bool,
+    /// After a redirect, it loads the next page.
+    loads_pages: bool,
 }
 
 /// A request's answer, and what the user has after it.
@@ -80,7 +83,7 @@ type Sent = (Answer, Walk);
 impl<'a, L: Lab> Player<'a, L> {
     pub(crate) fn new(lab: &'a L, setting: &'a Setting, Users { first, second }: Users) -> Self {
         let (rehearsal, step) = (&setting.rehearsal, setting.step);
-        Player { lab, setting, rehearsal, step, walk: first, second, is_second: false }
+        Player { lab, setting, rehearsal, step, walk: first, second, is_second: false, loads_pages: true }
     }
 
     /// The same for the user who sends a request.
@@ -113,6 +116,14 @@ impl<'a, L: Lab> Player<'a, L> {
         if scene.copies > 0 {
             return Box::pin(self.strain(scene)).await;
         }
+        // The aims of a job count the statements of that page too, and have to be the same at every depth.
+        let loads_pages = scene.depth > Depth::Bare || self.setting.is_patient;
+        let player = Player { walk: self.walk.clone(), second: self.second.clone(), loads_pages, ..*self };
+        self.pause_schedulers(self.setting.is_patient);
+        player.play_for_its_state(scene).await
+    }
+
+    async fn play_for_its_state(&self, scene: &Scene) -> Result<Observation, L::Halt> {
         let (lab, mut seen, first_starts) = (self.lab, Observation::default(), self.lab.starts());
         let mut walk = self.prepare(scene).await?;
         let (began, starts) = (Instant::now(), lab.starts());
@@ -154,8 +165,7 @@ impl<'a, L: Lab> Player<'a, L> {
             if scene.variation != Variation::NoRestart {
                 self.restart(false).await?;
             }
-            lab.let_pass(A_DAY);
-            self.await_janitors().await?;
+            self.let_a_day_pass().await?;
             sleep(2 * SETTLING).await;
             self.retry(scene, &mut walks, &mut seen).await;
             has_restarted = true;
@@ -194,7 +204,7 @@ impl<'a, L: Lab> Player<'a, L> {
                 self.restart(false).await?;
             }
             Variation::ADayLater => {
-                lab.let_pass(A_DAY);
+                leap(lab, A_DAY);
                 self.settle(Depth::Shown).await;
             }
             _ => {}
@@ -224,7 +234,10 @@ impl<'a, L: Lab> Player<'a, L> {
     async fn submit(&self, request: &Request, mut walk: Walk) -> Sent {
         let mut answer = ask(self.lab, request, &mut walk).await;
         if answer.status.is_some_and(|status| status / 100 == 3) {
-            let page = self.sender_of(request).load_the_next_page(request.step, &mut walk).await;
+            let page = match self.loads_pages {
+                true => self.sender_of(request).load_the_next_page(request.step, &mut walk).await,
+                false => Answer::default(),
+            };
             answer.is_unconfirmed = !page.is_success;
             answer.cells.extend(page.cells);
         }
@@ -330,7 +343,18 @@ impl<'a, L: Lab> Player<'a, L> {
                 .await
         };
         let conduct = OptionFuture::from(scene.is_in_step.then(|| self.keep_calls_in_step(scene)));
-        join(conduct, join(held, rival)).await.1.into()
+        let arrival = OptionFuture::from(scene.has_fair_locks.then(|| self.let_both_arrive()));
+        lab.set_fair_locks(scene.has_fair_locks);
+        let (_, sent) = join(join(conduct, arrival), join(held, rival)).await;
+        lab.set_fair_locks(false);
+        sent.into()
+    }
+
+    /// Keeps the first request from being over before the second has crossed the network.
+    async fn let_both_arrive(&self) {
+        self.rehearsal.fronts.iter().for_each(|front| self.lab.set_paused(*front, true));
+        sleep(ARRIVAL).await;
+        self.rehearsal.fronts.iter().for_each(|front| self.lab.set_paused(*front, false));
     }
 
     /// The hold ends so long after the answer, or when the request waits too.
@@ -395,6 +419,7 @@ impl<'a, L: Lab> Player<'a, L> {
     }
 
     async fn restart(&self, with_stores: bool) -> Result<bool, L::Halt> {
+        self.pause_schedulers(false);
         self.lab.stop(with_stores).await?;
         self.start(Depth::Shown).await
     }

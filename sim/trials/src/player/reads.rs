@@ -119,6 +119,7 @@ impl<L: Lab> Player<'_, L> {
         let reading = Reading { deadline: Instant::now() + patience, given };
         // To send the step on trial once more would be a retry.
         let mut reads = Vec::from_iter(self.rehearsal.reads().filter(|it| *it != self.step));
+        reads.retain(|read| scene.only_reads.is_empty() || scene.only_reads.contains(read));
         let mut paths = BTreeSet::new();
         reads.sort_by_key(|it| (*it < self.step, it.abs_diff(self.step)));
         // A read that redirects or sets a cookie may log out. One that differs only in its headers is rarely news.

@@ -30,8 +30,8 @@ pub struct Wishes {
 /// What a campaign tells between the ends of its seeds.
 #[doc(hidden)]
 pub enum News<'a> {
-    /// So many aims of the sweep have been tried, of about so many.
-    Aims(u64, u64),
+    /// So many trials of the sweep have run, of so many. As in the report, one that proves not possible does not count.
+    Trials(u64, u64),
     /// A sentence about damage that is still to be confirmed.
     Unconfirmed(&'a str),
 }
@@ -41,8 +41,8 @@ pub enum News<'a> {
 pub(super) struct Progress {
     /// By their seeds.
     items: BTreeMap<u64, Item>,
-    /// Those of the sweep that are to run, each with the aims that it has tried if it has.
-    aims: BTreeMap<u64, Option<u64>>,
+    /// Those of the sweep that are to run, each with whether it has.
+    has_run: BTreeMap<u64, bool>,
     pub(super) swept: Swept,
 }
 
@@ -178,19 +178,26 @@ impl Campaign<'_> {
                 changed.len()
             ));
         }
-        let aims = sweep.iter().map(|seed| (*seed, None)).collect();
+        let has_run = BTreeMap::from_iter(sweep.iter().map(|seed| (*seed, false)));
+        self.tell_of_the_sweep(&has_run);
         *self.progress.lock() =
-            Progress { items: items.into_iter().map(|it| (it.seed, it)).collect(), aims, swept };
-        self.count_aims(u64::MAX, 0);
+            Progress { items: items.into_iter().map(|it| (it.seed, it)).collect(), has_run, swept };
     }
 
-    /// A seed has tried so many.
-    pub(super) fn count_aims(&self, seed: u64, tried: u64) {
-        let Progress { items, aims, .. } = &mut *self.progress.lock();
-        aims.entry(seed).and_modify(|it| *it = Some(tried));
-        let all = aims.iter().map(|(seed, tried)| tried.unwrap_or(items[seed].aims)).sum();
-        if all > 0 && !self.options.cancel.load(Ordering::Relaxed) {
-            (self.listener)(News::Aims(aims.values().flatten().sum(), all));
+    /// `grid` is what the run of the seed has made of its trial.
+    pub(super) fn count_a_trial(&self, seed: u64, grid: &Grid) {
+        let has_run = &mut self.progress.lock().has_run;
+        if grid.cells.iter().any(|cell| cell.outcome == Outcome::NotPossible) {
+            has_run.remove(&seed);
+        }
+        has_run.entry(seed).and_modify(|has_run| *has_run = true);
+        self.tell_of_the_sweep(has_run);
+    }
+
+    fn tell_of_the_sweep(&self, has_run: &BTreeMap<u64, bool>) {
+        if !has_run.is_empty() && !self.options.cancel.load(Ordering::Relaxed) {
+            let done = has_run.values().filter(|has_run| **has_run).count();
+            (self.listener)(News::Trials(done as u64, has_run.len() as u64));
         }
     }
 

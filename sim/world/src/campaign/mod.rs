@@ -5,7 +5,7 @@
 //! | `sweep`, `guided` | many seeds: a number of them, or as many as fit into a time |
 //! | `phases` | a whole [`Campaign`], which gets past the failures that it knows |
 //! | `seeds`, `surveys`, `stragglers` | the order of its seeds, what they are drawn from, and those that are slow |
-//! | `agenda`, `suspects` | the first trials of flows in their order, and which of their findings are confirmed |
+//! | `agenda`, `divergences`, `suspects` | the first trials of flows in their order, which of their scenes get the reads, and which findings are confirmed |
 //! | `dossier`, `triage` | their causes, and what each of them needs |
 //! | `crew`, `dealer` | its workers, and which of them runs which seed |
 //! | [`shrink`], `smaller` | the smallest plan that fails the same way |
@@ -37,6 +37,7 @@ mod blame;
 mod crew;
 mod dealer;
 pub mod determinism;
+mod divergences;
 mod dossier;
 pub mod explain;
 pub mod failure_files;

@@ -3,6 +3,7 @@
 
 use super::agenda::News;
 use super::dealer::Dealer;
+use super::divergences::Divergences;
 use super::order::Answer;
 use super::seeds::Fate;
 use super::status::Confirming;
@@ -22,6 +23,8 @@ use std::time::{Duration, Instant};
 
 /// Until one has been timed, a confirmation is taken to cost so many times as much as its scout.
 const TIMES_ITS_SCOUT: u32 = 4;
+/// To send the reads for a divergence is taken to cost this part of the first seed, which boots and rehearses.
+const READS_IN_A_BOOT: u32 = 4;
 /// Confirmations may reserve this part of a campaign's time.
 const RESERVED_PART: u32 = 2;
 /// Thorough trials come again and again. Noise passes for damage now and then, so it must not have a try in each of them.
@@ -34,9 +37,9 @@ const GAP: &str = "a trial has seen damage that no run has confirmed or refuted"
 type Thorough = (String, TrialKind, Option<String>);
 
 /// A seed whose scout has suspected something.
-struct Suspect {
-    plan: Plan,
-    answer: Answer,
+pub(super) struct Suspect {
+    pub(super) plan: Plan,
+    pub(super) answer: Answer,
     job: usize,
     took: Duration,
 }
@@ -44,7 +47,8 @@ struct Suspect {
 #[derive(Default)]
 pub(super) struct Suspects {
     /// By their seeds.
-    waiting: BTreeMap<u64, Suspect>,
+    pub(super) waiting: BTreeMap<u64, Suspect>,
+    pub(super) divergences: Divergences,
     /// The causes and the sentences that were announced, and for each that was confirmed the seed that has done so.
     announced: (BTreeSet<u64>, BTreeSet<String>),
     confirmed: BTreeMap<u64, u64>,
@@ -87,13 +91,21 @@ impl Suspects {
         }
     }
 
+    fn is_to_confirm(&self, suspicion: &Suspicion) -> bool {
+        !suspicion.is_only_stored && !self.confirmed.contains_key(&suspicion.cause)
+    }
+
+    pub(super) fn has_any_to_confirm(&self) -> bool {
+        !self.choose().is_empty()
+    }
+
     /// For each cause that is not confirmed, the first seed that has it, the worst first. A seed stands for one cause.
     fn choose(&self) -> Vec<(u64, Suspicion)> {
         let all = self
             .waiting
             .iter()
             .flat_map(|(seed, it)| it.answer.evidence.suspicions.iter().map(move |it| (*seed, it)));
-        let mut all = Vec::from_iter(all.filter(|(_, it)| !self.confirmed.contains_key(&it.cause)));
+        let mut all = Vec::from_iter(all.filter(|(_, it)| self.is_to_confirm(it)));
         all.sort_by_key(|(seed, it)| (Reverse(it.harm), *seed));
         let mut chosen = Vec::<(u64, Suspicion)>::new();
         for (seed, suspicion) in all {
@@ -126,6 +138,14 @@ fn aim_of(plan: &Plan) -> Option<String> {
     }
 }
 
+pub(super) fn set_aim(plan: &mut Plan, aim: &str) {
+    plan.change_steps(|step| {
+        if let Action::FlowTrial { at, .. } = &mut step.action {
+            *at = Some(aim.to_owned());
+        }
+    });
+}
+
 fn thorough_trial(plan: &Plan) -> Option<Thorough> {
     match plan.steps().pop()?.action {
         Action::FlowTrial { step, how, other, thorough: true, .. } => Some((step, how, other)),
@@ -147,7 +167,7 @@ impl Campaign<'_> {
     /// Holds back the result of a scout that has suspected something.
     pub(super) fn unless_suspect(&self, (job, took): (usize, Duration), plan: Plan, answer: Answer) -> Fate {
         let (seed, suspicions) = (plan.seed, &answer.evidence.suspicions);
-        self.count_aims(seed, answer.evidence.grid.aims()[0]);
+        self.count_a_trial(seed, &answer.evidence.grid);
         self.note_a_trial(
             seed,
             answer.result.verdict == SeedVerdict::Held && suspicions.is_empty(),
@@ -156,35 +176,42 @@ impl Campaign<'_> {
         if suspicions.is_empty() {
             return Fate::Ran((plan, answer).into());
         }
-        let mut suspects = self.suspects.lock();
-        for (cause, words) in suspicions.iter().map(|it| (it.cause, sentence(seed, it))) {
-            if suspects.announced.0.insert(cause) && suspects.announced.1.insert(words.clone()) {
+        self.announce(seed, suspicions);
+        self.suspects.lock().waiting.insert(seed, Suspect { plan, answer, job, took });
+        Fate::Skipped
+    }
+
+    /// Tells the user of each new cause. Most divergences are harmless, so those have to wait for their reads.
+    pub(super) fn announce(&self, seed: u64, suspicions: &[Suspicion]) {
+        let (causes, sentences) = &mut self.suspects.lock().announced;
+        for suspicion in suspicions.iter().filter(|suspicion| !suspicion.is_only_stored) {
+            let words = sentence(seed, suspicion);
+            if causes.insert(suspicion.cause) && sentences.insert(words.clone()) {
                 (self.listener)(News::Unconfirmed(&words));
             }
         }
-        suspects.waiting.insert(seed, Suspect { plan, answer, job, took });
-        Fate::Skipped
     }
 
     /// Whether seeds have to make way. Without a limit of time they never do unasked, so that the same seeds are confirmed
     /// with any number of jobs.
     pub(super) fn is_time_to_confirm(&self) -> bool {
         let (mut suspects, lasts) = (self.suspects.lock(), self.options.lasts);
-        let chosen = suspects.choose();
+        let (chosen, divergences) = (suspects.choose(), suspects.one_divergence_of_each_damage().len());
         // A cause that is only noise takes a run for each of its seeds.
-        let is_open = |it: &&Suspect| {
-            it.answer.evidence.suspicions.iter().any(|it| !suspects.confirmed.contains_key(&it.cause))
-        };
+        let is_open =
+            |it: &&Suspect| it.answer.evidence.suspicions.iter().any(|it| suspects.is_to_confirm(it));
         let costs = suspects
             .waiting
             .values()
             .filter(is_open)
             .map(|it| suspects.longest.unwrap_or(it.took * TIMES_ITS_SCOUT));
-        let jobs = self.options.jobs.min(self.crew.fitting()).clamp(1, chosen.len().max(1)) as u32;
-        let needed = self.stragglers.lock().first().unwrap_or_default() + costs.sum::<Duration>() / jobs;
+        let jobs =
+            self.options.jobs.min(self.crew.fitting()).clamp(1, (chosen.len() + divergences).max(1)) as u32;
+        let boot = self.stragglers.lock().first().unwrap_or_default();
+        let needed = boot + (costs.sum::<Duration>() + boot / READS_IN_A_BOOT * divergences as u32) / jobs;
         let is_short = |lasts| !suspects.can_wait || self.crew.left() < needed.min(lasts / RESERVED_PART);
         suspects.is_due |=
-            !chosen.is_empty() && (self.wishes.confirms_at_once || lasts.is_some_and(is_short));
+            chosen.len() + divergences > 0 && (self.wishes.confirms_at_once || lasts.is_some_and(is_short));
         suspects.is_due
     }
 
@@ -194,6 +221,7 @@ impl Campaign<'_> {
         let mut may_be_late = !self.has_failed.load(Ordering::Relaxed);
         let goes_on = || !self.options.cancel.load(Ordering::Relaxed);
         while goes_on() {
+            self.look_into_divergences();
             self.suspects.lock().drop_the_noise();
             let (mut chosen, is_late) = (self.suspects.lock().choose(), self.crew.left().is_zero());
             if self.wishes.confirms_at_once || is_late {
@@ -213,13 +241,17 @@ impl Campaign<'_> {
         self.suspects.lock().is_due = false;
         let waiting = std::mem::take(&mut self.suspects.lock().waiting);
         for (seed, Suspect { plan, mut answer, job, .. }) in waiting {
-            let (mut suspects, own) = (self.suspects.lock(), answer.evidence.suspicions.clone());
+            let mut suspects = self.suspects.lock();
+            let is_cut_short = suspects.divergences.give_up(seed, &mut answer);
+            let own = answer.evidence.suspicions.clone();
             let is_open = own.iter().any(|it| !suspects.confirmed.contains_key(&it.cause));
+            let has_passed = own.is_empty() && !is_cut_short && answer.result.verdict == SeedVerdict::Held;
             suspects.open.insert(seed, own);
             drop(suspects);
             if is_open && goes_on() && !self.has_failed.load(Ordering::Relaxed) {
                 leave_open(&mut answer);
             }
+            self.note_a_trial(seed, has_passed, &answer.evidence.grid);
             self.note(&plan, job, &answer);
             take(Fate::Ran((plan, answer).into()));
         }
@@ -230,11 +262,7 @@ impl Campaign<'_> {
             let Suspect { plan, answer, .. } = &self.suspects.lock().waiting[&seed];
             plan.without(if answer.shortcuts.disks { &[REUSE_STARTS] } else { &[REUSE_STARTS, KEPT_DISKS] })
         };
-        plan.change_steps(|step| {
-            if let Action::FlowTrial { at, .. } = &mut step.action {
-                *at = Some(suspicion.at.clone());
-            }
-        });
+        set_aim(&mut plan, &suspicion.at);
         let (began, _shown) =
             (Instant::now(), Confirming::new(format!("seed {seed} runs again, to confirm what it has seen")));
         let task = Task::of_seed(self.options, plan.clone(), false);
@@ -243,6 +271,8 @@ impl Campaign<'_> {
         let scout = suspects.waiting.remove(&seed)?.answer;
         suspects.longest = suspects.longest.max(Some(began.elapsed()));
         let (origin, mut others) = (scout.result.record().origin, scout.evidence.suspicions.clone());
+        // This run has judged those too, unless it has failed first.
+        others.retain(|other| !other.is_only_stored);
         origin
             .iter()
             .for_each(|it| self.search.lock().total(&it.technique).seconds += began.elapsed().as_secs_f64());
@@ -281,6 +311,7 @@ impl Campaign<'_> {
     /// Says what was suspected, and neither confirmed nor refuted.
     pub(super) fn name_the_unconfirmed(&self) {
         let (suspects, mut evidence) = (self.suspects.lock(), self.loose_evidence.lock());
+        evidence.notes.extend(suspects.divergences.notes());
         let (mut alike, mut named) = (BTreeMap::<u64, BTreeSet<u64>>::new(), BTreeSet::new());
         for (seed, suspicion) in
             suspects.open.iter().flat_map(|(seed, all)| all.iter().map(move |it| (*seed, it)))

@@ -44,4 +44,6 @@ pub struct Suspicion {
     pub noise: Vec<(String, bool)>,
     /// One line without secrets.
     pub words: String,
+    /// It is a *divergence*: the stores differ, and no read has been sent yet.
+    pub is_only_stored: bool,
 }

@@ -228,6 +228,10 @@ impl Lab for SimulatedLab<'_> {
         self.context.shared.wiretap.lock().hold_calls(self.context.stage.world(), holds);
     }
 
+    fn set_fair_locks(&self, are_fair: bool) {
+        seedstorm::guest::tap::set_fair_locks(are_fair);
+    }
+
     fn attempts(&self) -> Vec<u64> {
         self.context.shared.wiretap.lock().attempts.clone()
     }
@@ -283,6 +287,15 @@ impl Lab for SimulatedLab<'_> {
     fn spare_watchdogs(&self) {
         for index in 0..self.machines.len() {
             census::wake_children_first(self.context.stage.world(), self.context.machine(index));
+        }
+    }
+
+    fn set_paused(&self, machine: usize, is_paused: bool) {
+        let (world, machine) = (self.context.stage.world(), self.context.machine(machine));
+        if is_paused {
+            world.pause(machine);
+        } else {
+            world.resume(machine);
         }
     }
 

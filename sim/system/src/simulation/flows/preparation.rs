@@ -280,8 +280,8 @@ impl SimulatedLab<'_> {
                     sleep(2 * PAUSE).await;
                     self.context.stage.world().write_back_disks();
                     let stage = &self.context.stage;
-                    let knob =
-                        stage.plan().knobs.get(AIMS.name).copied().filter(|_| at.is_none() && !thorough);
+                    let knob = stage.plan().knobs.get(AIMS.name).copied();
+                    let knob = knob.filter(|_| (at.is_none() || stage.scouts()) && !thorough);
                     let spec = TrialSpec {
                         kind: how,
                         other: rival,
@@ -289,7 +289,6 @@ impl SimulatedLab<'_> {
                         is_confirmed: stage.skips_control(),
                         is_thorough: thorough,
                         aims: knob.map(|it| CHOICES_OF_AIMS[it as usize - 1]).unwrap_or_default(),
-                        has_outages: self.context.system.faults.allows_trial(TrialKind::Outage),
                         spares_replies: how != TrialKind::LostReply
                             && !self.context.system.faults.allows_trial(TrialKind::LostReply),
                         is_scouting: stage.scouts(),

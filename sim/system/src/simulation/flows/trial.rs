@@ -7,8 +7,8 @@ use seedstorm::plan::TrialKind;
 use seedstorm::plan::shortcuts::AIMS;
 use seedstorm::scenario::Suspicion;
 use seedstorm_trials::{
-    Ending, Finding, Lab, Setting, Trial, TrialSpec, Users, checker, columns, fingerprint, is_of_service,
-    may_find_nothing, unmasked,
+    Divergence, Ending, Finding, Lab, Setting, Trial, TrialSpec, Users, checker, columns, fingerprint,
+    is_of_service, may_find_nothing, unmasked,
 };
 use seedstorm_workloads::flows::Walk;
 use std::path::Path;
@@ -58,6 +58,18 @@ impl SimulatedLab<'_> {
             checker,
             noise,
             words,
+            is_only_stored: false,
+        });
+    }
+
+    fn note_a_divergence(&self, (at, divergence): &(String, Divergence), spec: &TrialSpec) {
+        self.context.shared.tally.lock().suspicions.push(Suspicion {
+            at: at.clone(),
+            cause: fingerprint(&(self.load.index, divergence.damage)),
+            checker: checker(spec.kind).to_owned(),
+            words: self.hide(&unmasked(&divergence.words)),
+            is_only_stored: true,
+            ..Suspicion::default()
         });
     }
 
@@ -114,7 +126,8 @@ impl SimulatedLab<'_> {
 
     /// Only the first trials of a step share their reference runs.
     fn mark_the_setting(&self, setting: &Setting, before: &[usize]) {
-        let (plan, manner) = (self.context.stage.plan(), [setting.is_patient, setting.starts_anew]);
+        let plan = self.context.stage.plan();
+        let manner = (setting.is_patient.then_some(&setting.paused_schedulers), setting.starts_anew);
         match plan.has(&AIMS) {
             true => self.mark_the_moment(&(
                 before,
@@ -150,6 +163,7 @@ impl SimulatedLab<'_> {
             None => trial.hold(before, weigh).await,
         };
         self.count(&trial, spec, matches!(ending, Ok(Ending::Unchecked(_))));
+        trial.divergences().iter().for_each(|found| self.note_a_divergence(found, spec));
         self.keep_a_recording(&trial, setting.step, spec)?;
         self.settle(
             if matches!(ending, Err(Halt::Inconclusive(_))) { Outcome::NotReached } else { Outcome::Passed },

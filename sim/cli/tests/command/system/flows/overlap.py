@@ -37,7 +37,11 @@ def answer(client):
         if request := client.recv(4):
             with guard, connect() as db:
                 client.recv(4096)
-                client.sendall(finish(db, request, read(db)))
+                total = read(db)
+                if "briefly" in SERVER:
+                    guard.release()
+                    guard.acquire()
+                client.sendall(finish(db, request, total))
 
 
 def forward(client):

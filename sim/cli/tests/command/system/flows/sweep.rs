@@ -23,14 +23,14 @@ fn counters(racy: &str) -> Sandbox {
 impl Sandbox {
     /// Both streams, with their lines joined.
     #[track_caller]
-    fn sweep(&self, line: &str, code: i32) -> String {
+    pub(super) fn sweep(&self, line: &str, code: i32) -> String {
         let line = format!("{line} --no-shrink --all-notes --seed-wall-limit 1h --out out");
         let outcome = Outcome::of(&mut self.command(&Vec::from_iter(line.split(' '))));
         let screen = outcome.stderr.clone() + &outcome.exits_with(code);
         Vec::from_iter(screen.split_whitespace()).join(" ")
     }
 
-    fn failed_seeds(&self) -> Vec<(u64, String)> {
+    pub(super) fn failed_seeds(&self) -> Vec<(u64, String)> {
         let failed = self.seeds().into_iter().filter(|it| it.verdict == SeedVerdict::Violated);
         failed.map(|it| (it.seed, it.event_hash)).collect()
     }

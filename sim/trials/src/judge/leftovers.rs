@@ -1,0 +1,72 @@
+//! Stored differences that are worth no warning, and the experiment that tells a cache from data.
+
+use super::{Alarm, Asked, Judge, is_shown};
+use crate::lab::Asset;
+use crate::scene::{Depth, Request, Scene, Variation};
+use crate::setting::Setting;
+use crate::state::Change;
+use std::collections::{BTreeMap, BTreeSet};
+
+/// If no more reads differ, they are all repeated at once.
+const FEW_READS: usize = 3;
+
+impl Setting {
+    /// Whether a change is in this table, or in keys of this pattern.
+    pub(super) fn is_in(&self, asset: &Asset, change: &Change) -> bool {
+        let table = format!("{}: {}", self.machines[asset.machine()], asset.name());
+        change.place.1.strip_prefix(&table).is_some_and(|rest| rest.is_empty() || rest.starts_with(' '))
+    }
+}
+
+impl Judge<'_> {
+    /// Whether the reads after an order stay the same if these keys or files are deleted.
+    pub(crate) fn can_be_lost(&mut self, order: &[Request], assets: &[Asset]) -> Asked<bool> {
+        let lost =
+            self.see(&Scene::reference(order, Depth::Shown).varied(Variation::Losing(assets.to_vec())))?;
+        let orders = [order.to_vec()];
+        if let Some(mut judge) = self.focused_on(lost, &orders)?
+            && !judge.can_be_lost(order, assets)?
+        {
+            return Ok(false);
+        }
+        let mut damage = self.damage(lost, (&orders, Depth::Shown), &is_shown)?;
+        // To repeat reads is dear, and one that differs beyond its own noise decides. A lost session changes them all.
+        let (rehearsal, mut counts) = (self.rehearsal(), BTreeMap::<_, usize>::new());
+        damage.changes.iter().for_each(|it| *counts.entry(rehearsal.read_of(it)).or_default() += 1);
+        if let Some((worst, _)) = counts.iter().max_by_key(|it| it.1).filter(|_| counts.len() > FEW_READS) {
+            let is_in_it = |it: &Change| rehearsal.read_of(it) == *worst;
+            damage.changes.retain(is_in_it);
+            damage = self.without_noise_of_reads(lost, &orders, &damage)?;
+            if damage.changes.iter().any(is_in_it) {
+                return Ok(false);
+            }
+        }
+        Ok(damage.changes.is_empty()
+            || self.without_noise_of_reads(lost, &orders, &damage)?.changes.is_empty())
+    }
+
+    /// The changes that are worth a warning. Tombstones are not, nor are those of sessions, bookkeeping and caches.
+    pub(super) fn without_leftovers(&mut self, alarm: &Alarm) -> Asked<Vec<Change>> {
+        let (rehearsal, setting) = (self.rehearsal(), self.setting);
+        let holds = |asset: &Asset, change: &Change| setting.is_in(asset, change);
+        let usual = rehearsal.bookkeeping.iter().map(|(asset, _)| asset);
+        let incidental = Vec::from_iter(usual.chain(&rehearsal.caches).chain(rehearsal.sessions()));
+        let mut changes = alarm.damage.changes.clone();
+        changes.retain(|change| !incidental.iter().any(|asset| holds(asset, change)));
+        if changes.iter().any(|it| it.wanted.is_none()) {
+            let (done, idle) =
+                (self.reference(&alarm.scene.requests, Depth::Shown)?, self.reference(&[], Depth::Shown)?);
+            let usual = self.difference(done, idle, Depth::Shown)?;
+            changes.retain(|change| !usual.iter().any(|it| change.is_a_tombstone_of(it)));
+        }
+        let changed = rehearsal.parts.iter().flat_map(|it| rehearsal.footprint(it)).map(|(asset, _)| asset);
+        for keys in BTreeSet::from_iter(changed.filter(|it| matches!(it, Asset::Keys(..)))) {
+            if changes.iter().any(|it| holds(keys, it))
+                && self.can_be_lost(&alarm.scene.requests, std::slice::from_ref(keys))?
+            {
+                changes.retain(|it| !holds(keys, it));
+            }
+        }
+        Ok(changes)
+    }
+}

@@ -1,0 +1,109 @@
+//! Whether a restart could repair what a step leaves. To try it is the dearest of all experiments, and a start that never
+//! looks at the step's data cannot know that anything is wrong. Pure.
+
+use crate::rehearsal::{ANY_TABLE, Effect, Rehearsal, bare};
+use seedstorm_protocols::Statement;
+use seedstorm_protocols::trace::{Act, Event, Peer};
+use std::collections::BTreeSet;
+
+/// So begin the functions with which a driver asks its server about itself, or locks out other migrations.
+const BUILT_IN: [&str; 6] = ["pg_", "current_", "version(", "database(", "get_lock(", "release_lock("];
+
+/// A function of the application may read and write any table.
+fn may_call_the_application(statement: &Statement) -> bool {
+    let is_built_in = match &statement.reads[..] {
+        [] => {
+            let call = statement.shape.to_ascii_lowercase();
+            call.strip_prefix("select ")
+                .is_some_and(|call| BUILT_IN.iter().any(|name| call.starts_with(name)))
+        }
+        tables => tables.iter().all(|table| bare(table).starts_with("pg_")),
+    };
+    statement.calls_a_function && !is_built_in
+}
+
+fn names_any(statement: &Statement, tables: &BTreeSet<&str>) -> bool {
+    let mut named = statement.reads.iter().chain(&statement.writes);
+    named.any(|table| table == ANY_TABLE || tables.contains(bare(table)))
+}
+
+impl Rehearsal {
+    /// `damaged` are the tables in which a scene of the step differs from its reference run.
+    pub(crate) fn is_beyond_a_restart(&self, step: usize, damaged: &BTreeSet<&str>) -> bool {
+        let changed = self.data_changes(&self.parts[step]).map(|(asset, _)| asset);
+        let changed = Vec::from_iter(changed.filter(|asset| !self.session_keys.contains(asset)));
+        let tables = damaged | &BTreeSet::from_iter(changed.iter().map(|asset| bare(asset.name())));
+        let of_reads =
+            self.parts.iter().filter(|part| part.effect == Effect::None).flat_map(|part| &part.own);
+        let usual =
+            BTreeSet::from_iter(of_reads.map(Event::shape).chain(self.background.iter().map(String::as_str)));
+        let is_with_another_store = |event: &Event| {
+            self.protocol_of(&event.peer).is_some()
+                && !changed
+                    .iter()
+                    .any(|asset| matches!(event.peer, Peer::Server(own, _) if own == asset.machine()))
+        };
+        // A start that writes may be a first one, and the next may then take another course.
+        let is_blind = |event: &Event| {
+            let statement = &event.statement;
+            let asks_about_other_things = self.protocol_of(&event.peer).is_some()
+                && statement.writes.is_empty()
+                && !statement.is_opaque
+                && !may_call_the_application(statement)
+                && !names_any(statement, &tables);
+            usual.contains(event.shape()) || is_with_another_store(event) || asks_about_other_things
+        };
+        // An application may put off a part of its start until its first request. What later requests send too is none.
+        let mut requests = self.parts.iter().map(|part| &part.own);
+        let first = requests.find(|events| events.iter().any(|event| event.act == Act::Send));
+        let later = BTreeSet::from_iter(requests.flatten().map(Event::shape));
+        let mut only_at_first = first.into_iter().flatten().filter(|event| !later.contains(event.shape()));
+        let is_first_blind =
+            only_at_first.all(|event| is_with_another_store(event) || !names_any(&event.statement, &tables));
+        self.start.as_ref().is_some_and(|events| events.iter().all(is_blind))
+            && is_first_blind
+            && self.is_all_stored(step)
+            && !self.has_loose_ends(step)
+            && self.stores.sqlite.is_empty()
+            && self.events().all(|event| !event.statement.is_opaque || event.is_external)
+            && !(0..self.parts.len()).any(|other| self.writes_through_functions(other))
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::fixtures::{DATABASE, REDIS, WEB, event, read, rehearsal, step_that_adds_to, write};
+    use crate::rehearsal::Part;
+
+    fn spares_the_restart(start: Option<Vec<Event>>, first_request: &str) -> bool {
+        let page = Part { own: vec![read(WEB, DATABASE, first_request)], ..Part::default() };
+        let rehearsal = Rehearsal { start, ..rehearsal(vec![page, step_that_adds_to("orders")]) };
+        rehearsal.is_beyond_a_restart(1, &["stock"].into())
+    }
+
+    fn call(function: &str) -> Event {
+        let shape = format!("SELECT {function}");
+        event(WEB, DATABASE, Statement { shape, calls_a_function: true, ..Statement::default() })
+    }
+
+    #[test]
+    fn a_start_that_only_asks_about_other_things_repairs_nothing() {
+        let start =
+            [read(WEB, DATABASE, "migrations"), call("pg_try_advisory_lock(?)"), write(WEB, REDIS, "?")];
+        assert!(spares_the_restart(Some(start.into()), "settings"));
+    }
+
+    #[test]
+    fn a_start_that_may_see_the_damage_or_may_be_a_first_one_is_tried() {
+        let tables = ["orders", "stock", ANY_TABLE].map(|table| read(WEB, DATABASE, table));
+        let unknown_server = read(WEB, REDIS + 1, "/reconcile");
+        for event in
+            tables.into_iter().chain([call("repair()"), write(WEB, DATABASE, "migrations"), unknown_server])
+        {
+            assert!(!spares_the_restart(Some(vec![event.clone()]), "settings"), "{}", event.shape());
+        }
+        assert!(!spares_the_restart(Some(Vec::new()), "orders"));
+        assert!(!spares_the_restart(None, "settings"));
+    }
+}

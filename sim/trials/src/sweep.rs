@@ -1,0 +1,106 @@
+//! Some defects show in one step as well as in another: a store's settings, a pool, a missing timeout. For those, the
+//! sweep tries only the likeliest step, and the second pass has the others. Pure.
+
+use crate::kinds::{columns, is_of_service};
+use crate::lab::Asset;
+use crate::rehearsal::Rehearsal;
+use crate::subjects::Subject;
+use seedstorm_plan::TrialKind;
+use seedstorm_protocols::trace::Peer;
+use std::cmp::Reverse;
+use std::collections::BTreeSet;
+
+/// What a power loss can take data from, by its machine.
+#[derive(PartialEq, Eq, PartialOrd, Ord)]
+enum Store {
+    Server(usize),
+    Files(usize),
+    /// The step was heard to change nothing, so its data may be anywhere.
+    Unknown,
+}
+
+impl Rehearsal {
+    /// `steps` has the step of each of the `subjects`.
+    pub(crate) fn choose_representatives(&self, steps: &[usize], subjects: &mut [Subject]) {
+        let candidates =
+            |kind| Vec::from_iter((0..steps.len()).filter(|index| subjects[*index].can_have(kind)));
+        let is_minor = |index: usize| (subjects[index].is_incidental, subjects[index].can_wait);
+        let mut chosen = Vec::new();
+        // The more servers a request calls, and the more it holds meanwhile, the more can run out.
+        for kind in columns().into_iter().map(|column| column.kind).filter(|kind| is_of_service(*kind)) {
+            let rank = |index: &usize| {
+                let tried_with = self.tried_with(steps[*index]);
+                let ways = BTreeSet::from_iter(tried_with.iter().flat_map(|(step, _)| self.ways(*step)));
+                (is_minor(*index), Reverse(ways.len()), subjects[*index].cost)
+            };
+            chosen.extend(candidates(kind).into_iter().min_by_key(rank).map(|index| (index, kind)));
+        }
+        let mut by_likelihood = candidates(TrialKind::PowerLoss);
+        by_likelihood.sort_by_key(|index| (is_minor(*index), self.has_loose_ends(steps[*index])));
+        let mut covered = BTreeSet::new();
+        for index in by_likelihood {
+            let mut stores = self.stores_of(steps[index]);
+            if !stores.is_subset(&covered) {
+                covered.append(&mut stores);
+                chosen.push((index, TrialKind::PowerLoss));
+            }
+        }
+        for (index, kind) in chosen {
+            subjects[index].represents.insert(kind);
+        }
+    }
+
+    fn stores_of(&self, step: usize) -> BTreeSet<Store> {
+        let part = &self.parts[step];
+        let changed = self.data_changes(part).map(|(asset, _)| asset);
+        let changed =
+            changed.filter(|asset| !matches!(asset, Asset::File(..)) && !self.session_keys.contains(asset));
+        // A queue may be empty again by the time that it is read, and some stores cannot be read at all.
+        let sent = part
+            .own
+            .iter()
+            .filter(|event| !event.is_external && !self.is_only_for_sessions_and_caches(event));
+        let sent = sent.filter(|event| event.statement.is_opaque || self.protocol_of(&event.peer).is_some());
+        let servers = sent.filter_map(|event| match event.peer {
+            Peer::Server(machine, _) => Some(machine),
+            Peer::File(_) => None,
+        });
+        let mut stores = BTreeSet::from_iter(changed.map(Asset::machine).chain(servers).map(Store::Server));
+        stores.extend(self.data_files(step).map(|file| Store::Files(file.machine())));
+        if stores.is_empty() {
+            stores.insert(Store::Unknown);
+        }
+        stores
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::fixtures::{REDIS, WEB, rehearsal, step_that_adds_to, write};
+    use crate::rehearsal::Touch;
+
+    #[test]
+    fn each_store_has_one_power_loss_and_each_kind_of_service_one_step() {
+        let mut steps = ["orders", "mails", "uploads", "imports", "notes"].map(step_that_adds_to);
+        steps[1].own.push(write(WEB, REDIS, "queue"));
+        let file = |path: &str| (Asset::File(WEB, path.into()), Touch::Updated(String::new()));
+        steps[2].changes.insert(file("/tmp/part"));
+        steps[2].temporary_files.insert(file("/tmp/part").0);
+        steps[3].changes.insert(file("/data/import"));
+        let subjects = rehearsal(steps.into()).subjects(0);
+        let chosen = |kind| {
+            Vec::from_iter((0..subjects.len()).filter(|step| subjects[*step].represents.contains(&kind)))
+        };
+        assert_eq!(chosen(TrialKind::PowerLoss), [0, 1, 3]);
+        for kind in [
+            TrialKind::Crowd,
+            TrialKind::Again,
+            TrialKind::SlowDependency,
+            TrialKind::Deploy,
+            TrialKind::Later,
+        ] {
+            assert_eq!(chosen(kind), [1], "{kind:?}");
+        }
+    }
+}
