@@ -11,6 +11,9 @@ use seedstorm_protocols::trace::Account;
 use serde::Serialize;
 use std::collections::BTreeSet;
 
+const UNCOMPARED: &str =
+    "sessions and keys that are missing from a cache are unchecked until the second pass";
+
 /// Stores that no allowed order of a scene's requests leaves so. It is no verdict yet.
 #[derive(Clone)]
 pub struct Divergence {
@@ -36,6 +39,9 @@ impl Judge<'_> {
     pub(super) fn compare_the_stores(&mut self, scene: &Scene) -> Asked<()> {
         let scene = scene.at(Depth::Bare);
         let seen = self.see(&scene)?;
+        if !self.rehearsal().session_keys.is_empty() || !self.rehearsal().caches.is_empty() {
+            self.memory.omissions.insert(UNCOMPARED.into());
+        }
         let failed = Vec::from_iter((0..seen.answers.len()).filter(|index| !seen.answers[*index].is_success));
         if seen.answers.iter().any(|answer| answer.has_timed_out) {
             self.ask_for_a_closer_look(&scene);
@@ -95,7 +101,8 @@ impl Judge<'_> {
         outlines.retain(|outline| !has_data || matches!(outline, Outline::Data(..) | Outline::File(true)));
         // Whether a retry gets past the rows that a failed request has left is up to that request.
         let may_block_a_retry = has_data && !scene.is_a_race() && damage.order.is_empty();
-        let step = may_block_a_retry.then(|| rehearsal.action_name(setting.step));
+        // Two steps may lose updates in the same column, and the reads may show the rows of only one.
+        let step = (may_block_a_retry || scene.is_a_race()).then(|| rehearsal.action_name(setting.step));
         let fault = (scene.is_a_race(), scene.is_a_power_loss(), setting.is_patient);
         let words = format!("`{}` leaves other data than its reference runs do", self.name_of(scene));
         self.memory.divergence = Some(Divergence { damage: fingerprint(&(fault, outlines, step)), words });

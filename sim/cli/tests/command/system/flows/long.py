@@ -40,6 +40,9 @@ class Handler(BaseHTTPRequestHandler):
         with connect() as db:
             if self.path == "/":
                 self.answer({"message": messages.pop() if messages else "none"})
+            elif self.path == "/a" and BUG == "lost-update":
+                # The first step with that damage must not stand for the other, whose page shows it.
+                self.answer({"total": "hidden"})
             elif self.path.startswith("/log/"):
                 self.answer({"entries": db.execute("SELECT count(*) FROM log").fetchall()[0][0]})
             else:
@@ -57,7 +60,7 @@ class Handler(BaseHTTPRequestHandler):
         with connect() as db:
             if name == "h":
                 return self.edit(db)
-            stale = total_of(db, name) if name == "c" and BUG == "lost-update" else None
+            stale = total_of(db, name) if name in ("a", "c") and BUG == "lost-update" else None
             db.execute("BEGIN IMMEDIATE")
             db.execute("UPDATE counters SET total = coalesce(?, total) + 500 WHERE name = ?", [stale, name])
             db.execute("INSERT INTO payments VALUES (?)", [name])
