@@ -6,22 +6,6 @@ use seedstorm_protocols::Statement;
 use seedstorm_protocols::trace::{Act, Event, Peer};
 use std::collections::BTreeSet;
 
-/// So begin the functions with which a driver asks its server about itself, or locks out other migrations.
-const BUILT_IN: [&str; 6] = ["pg_", "current_", "version(", "database(", "get_lock(", "release_lock("];
-
-/// A function of the application may read and write any table.
-fn may_call_the_application(statement: &Statement) -> bool {
-    let is_built_in = match &statement.reads[..] {
-        [] => {
-            let call = statement.shape.to_ascii_lowercase();
-            call.strip_prefix("select ")
-                .is_some_and(|call| BUILT_IN.iter().any(|name| call.starts_with(name)))
-        }
-        tables => tables.iter().all(|table| bare(table).starts_with("pg_")),
-    };
-    statement.calls_a_function && !is_built_in
-}
-
 fn names_any(statement: &Statement, tables: &BTreeSet<&str>) -> bool {
     let mut named = statement.reads.iter().chain(&statement.writes);
     named.any(|table| table == ANY_TABLE || tables.contains(bare(table)))
@@ -37,19 +21,23 @@ impl Rehearsal {
             self.parts.iter().filter(|part| part.effect == Effect::None).flat_map(|part| &part.own);
         let usual =
             BTreeSet::from_iter(of_reads.map(Event::shape).chain(self.background.iter().map(String::as_str)));
+        // A step may keep a journal in a store, and remove it before its changes are read.
+        let writes = self.parts[step].own.iter().filter(|own| !self.is_only_for_sessions_and_caches(own));
+        let written_stores = BTreeSet::from_iter(writes.map(|own| &own.peer));
         let is_with_another_store = |event: &Event| {
             self.protocol_of(&event.peer).is_some()
+                && !written_stores.contains(&event.peer)
                 && !changed
                     .iter()
                     .any(|asset| matches!(event.peer, Peer::Server(own, _) if own == asset.machine()))
         };
-        // A start that writes may be a first one, and the next may then take another course.
+        // A start that writes may be a first one, and the next may then take another course. A function may do anything.
         let is_blind = |event: &Event| {
             let statement = &event.statement;
             let asks_about_other_things = self.protocol_of(&event.peer).is_some()
                 && statement.writes.is_empty()
                 && !statement.is_opaque
-                && !may_call_the_application(statement)
+                && !statement.calls_a_function
                 && !names_any(statement, &tables);
             usual.contains(event.shape()) || is_with_another_store(event) || asks_about_other_things
         };
@@ -89,9 +77,25 @@ mod tests {
 
     #[test]
     fn a_start_that_only_asks_about_other_things_repairs_nothing() {
-        let start =
-            [read(WEB, DATABASE, "migrations"), call("pg_try_advisory_lock(?)"), write(WEB, REDIS, "?")];
+        let start = [read(WEB, DATABASE, "migrations"), write(WEB, REDIS, "?")];
         assert!(spares_the_restart(Some(start.into()), "settings"));
+    }
+
+    #[test]
+    fn a_function_may_repair_whatever_its_name() {
+        for function in ["current_orders_repair()", "pg_fix()", "version(), repair()"] {
+            assert!(!spares_the_restart(Some(vec![call(function)]), "settings"), "{function}");
+        }
+    }
+
+    #[test]
+    fn a_start_may_find_the_journal_that_a_step_keeps_in_another_store_until_it_is_done() {
+        let mut step = step_that_adds_to("orders");
+        step.own.push(write(WEB, REDIS, "journal"));
+        let start = Some(vec![read(WEB, REDIS, "journal")]);
+        let page = Part { own: vec![read(WEB, DATABASE, "settings")], ..Part::default() };
+        let rehearsal = Rehearsal { start, ..rehearsal(vec![page, step]) };
+        assert!(!rehearsal.is_beyond_a_restart(1, &["orders", "journal"].into()));
     }
 
     #[test]
