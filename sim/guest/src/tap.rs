@@ -1,5 +1,6 @@
-//! A tap on the changes that programs are about to make to their disks. It may have the calling thread wait. Another
-//! tap sees the locks that they try to take, and may refuse one. Locks in memory cannot be seen, but they can be made fair.
+//! A tap on the changes that programs are about to make to their disks, and one on their reads. Both may have the calling
+//! thread wait. Another tap sees the locks that they try to take, and may refuse one. Locks in memory cannot be seen, but
+//! they can be made fair.
 
 use crate::abi::Result;
 use crate::tasks::Thread;
@@ -12,6 +13,9 @@ use std::sync::Weak;
 
 /// Between two looks at whether a thread may go on.
 const GLANCE_NS: u64 = 1_000_000;
+/// A thread that is woken may need the interpreter's global lock too. Python hands that over after 5 ms, and Ruby after
+/// 100 ms.
+const HEAD_START_NS: u64 = 120_000_000;
 
 /// The thread waits for as long as somebody holds what this gives.
 pub type Tap = Box<dyn Fn(MachineId, model::Deed, &Path) -> Weak<()>>;
@@ -19,10 +23,17 @@ pub type Tap = Box<dyn Fn(MachineId, model::Deed, &Path) -> Weak<()>>;
 /// It gets the thread, the first byte of an exclusive lock, and the file. True if the lock is to count as taken.
 pub type LockTap = Box<dyn Fn(MachineId, i32, u64, &dyn Fn() -> PathBuf) -> bool>;
 
+/// It gets the first byte of a shared lock, or `None` if the file has just been opened, and the file. It answers as a [`Tap`]
+/// does.
+#[doc(hidden)]
+pub type ReadTap = Box<dyn Fn(MachineId, Option<u64>, &dyn Fn() -> PathBuf) -> Weak<()>>;
+
 thread_local! {
     static TAP: RefCell<Option<Tap>> = const { RefCell::new(None) };
     static LOCK_TAP: RefCell<Option<LockTap>> = const { RefCell::new(None) };
-    static ARE_LOCKS_FAIR: Cell<bool> = const { Cell::new(false) };
+    static READ_TAP: RefCell<Option<ReadTap>> = const { RefCell::new(None) };
+    /// The machine whose locks are fair, and until when.
+    static FAIR_LOCKS: Cell<Option<(MachineId, u64)>> = const { Cell::new(None) };
 }
 
 /// Replaces the tap of this run. One that holds nothing changes nothing in it.
@@ -35,23 +46,39 @@ pub fn set_for_locks(tap: Option<LockTap>) {
     LOCK_TAP.set(tap);
 }
 
-/// While locks are fair, a thread that wakes another from a futex stands still for a moment. So it cannot take a lock again
-/// before the thread that has waited for it.
-pub fn set_fair_locks(are_fair: bool) {
-    ARE_LOCKS_FAIR.set(are_fair);
+/// The same for the tap on reads. It also ends the time of fair locks, which would otherwise outlast its run.
+#[doc(hidden)]
+pub fn set_for_reads(tap: Option<ReadTap>) {
+    READ_TAP.set(tap);
+    FAIR_LOCKS.set(None);
 }
 
-pub(crate) fn are_locks_fair() -> bool {
-    ARE_LOCKS_FAIR.get()
+/// Until then, a thread of this machine stands still after it has woken another from a futex. So it cannot take a lock
+/// again before the thread that has waited for it.
+#[doc(hidden)]
+pub fn make_locks_fair(machine: MachineId, until_ns: u64) {
+    FAIR_LOCKS.set(Some((machine, until_ns)));
 }
 
 impl Thread {
+    pub(crate) fn has_fair_locks(&self) -> bool {
+        FAIR_LOCKS.get().is_some_and(|(machine, until_ns)| {
+            machine == self.system.machine && self.system.world.now_ns() < until_ns
+        })
+    }
+
     /// Lets the threads that it has woken go first, if locks are fair. Returns their count.
     pub(crate) async fn yield_to(&self, woken_threads: usize) -> usize {
-        if woken_threads > 0 && are_locks_fair() {
-            self.system.clock.sleep(GLANCE_NS).await;
+        if woken_threads > 0 && self.has_fair_locks() {
+            self.system.clock.sleep(HEAD_START_NS).await;
         }
         woken_threads
+    }
+
+    /// When it has opened a file to read it, or before it takes a shared lock from the byte `lock_start` on.
+    pub(crate) async fn pass_the_read_tap(&self, lock_start: Option<u64>, path: impl Fn() -> PathBuf) {
+        let hold = READ_TAP.with_borrow(|tap| Some(tap.as_ref()?(self.system.machine, lock_start, &path)));
+        self.wait_while_held(hold).await;
     }
 
     pub(crate) fn is_refused_a_lock(&self, start: u64, path: &dyn Fn() -> PathBuf) -> bool {
@@ -64,9 +91,13 @@ impl Thread {
         let hold =
             TAP.with_borrow(|tap| Some(tap.as_ref()?(self.system.machine, deed.on_disk(), &paths().pop()?)));
         self.obey().await?;
+        self.wait_while_held(hold).await;
+        Ok(())
+    }
+
+    async fn wait_while_held(&self, hold: Option<Weak<()>>) {
         while hold.as_ref().is_some_and(|hold| hold.strong_count() > 0) {
             self.system.clock.sleep(GLANCE_NS).await;
         }
-        Ok(())
     }
 }

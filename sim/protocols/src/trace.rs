@@ -12,6 +12,10 @@ const SERVING_NS: u64 = 100_000_000;
 /// A start that says more than this is not like any request.
 const MOST_SHAPES: usize = 200;
 
+/// How the shape of an event begins that reads a file.
+#[doc(hidden)]
+pub const FILE_READ: &str = "read ";
+
 /// Where a server listens.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 pub enum Listener {
@@ -45,7 +49,7 @@ pub enum Act {
     Rename,
     /// It changes the disk in another way.
     Change,
-    /// It tries to take the write lock of a database of SQLite.
+    /// It tries to take the write lock of a database of SQLite. Where reads of files are heard, those are of this kind too.
     Lock,
     /// It is an `external` machine, and calls the application over HTTP.
     Callback,
@@ -109,6 +113,12 @@ impl Event {
     /// One line without values, equal from run to run.
     pub fn shape(&self) -> &str {
         &self.statement.shape
+    }
+
+    /// Whether it only begins to read a file.
+    #[doc(hidden)]
+    pub fn is_a_file_read(&self) -> bool {
+        self.act == Act::Lock && self.shape().starts_with(FILE_READ)
     }
 
     /// The path of the file that it changes.
@@ -204,6 +214,12 @@ impl Trace {
     /// Whether the user waits for an answer.
     pub fn is_in_a_request(&self) -> bool {
         self.open_requests > 0
+    }
+
+    /// Whether the client on a connection waits for a reply.
+    #[doc(hidden)]
+    pub fn awaits_a_reply(&self, connection: u64) -> bool {
+        self.dialogues.get(&connection).is_some_and(|(dialogue, _)| dialogue.awaits_a_reply())
     }
 
     /// For a write on a connection that an `external` machine has made. True if it has become the last event.
@@ -307,15 +323,24 @@ impl Trace {
     }
 
     /// True if the change has become the last event. What a store does to its own files is its business.
-    pub fn hear_change(&mut self, (actor, at_ns): (usize, u64), act: Act, path: &str) -> bool {
+    pub fn hear_change(&mut self, place: (usize, u64), act: Act, path: &str) -> bool {
+        self.hear_of_a_file(place, act, &format!("{act:?} ").to_lowercase(), path)
+    }
+
+    /// The same for the beginning of a read.
+    #[doc(hidden)]
+    pub fn hear_file_read(&mut self, place: (usize, u64), path: &str) -> bool {
+        self.hear_of_a_file(place, Act::Lock, FILE_READ, path)
+    }
+
+    fn hear_of_a_file(&mut self, (actor, at_ns): (usize, u64), act: Act, verb: &str, path: &str) -> bool {
         let is_serving = self.last_asked.get(&actor).is_some_and(|(connection, asked_ns)| {
-            at_ns - asked_ns < SERVING_NS
-                && self.dialogues.get(connection).is_some_and(|it| it.0.awaits_a_reply())
+            at_ns - asked_ns < SERVING_NS && self.awaits_a_reply(*connection)
         });
         if !self.is_listening || is_serving || self.is_only_a_store(actor) {
             return false;
         }
-        let shape = format!("{} {}", format!("{act:?}").to_lowercase(), without_numbers(path));
+        let shape = format!("{verb}{}", without_numbers(path));
         let is_first_write = self.events.last().is_none_or(|last| last.shape() != shape);
         let statement = Statement { shape, is_first_write, ..Statement::default() };
         self.note(self.event((actor, at_ns), act, Peer::File(path.to_owned()), statement))

@@ -134,8 +134,8 @@ pub trait Lab {
     fn mute(&self, machines: Option<&[usize]>);
     /// Lets go of the statements and calls that this has held. From now on it holds all further ones, or none.
     fn hold_calls(&self, holds: bool);
-    /// From now on, a thread that waits for a lock in memory gets it as soon as it is free, or as the seed has it.
-    fn set_fair_locks(&self, are_fair: bool);
+    /// For this time, a thread on the machine that waits for a lock in memory gets it as soon as it is free.
+    fn make_locks_fair(&self, machine: usize, time: Duration);
     /// When the trap has kept a call from a server that is silent or absent.
     fn attempts(&self) -> Vec<u64>;
     /// Those of the application.

@@ -163,6 +163,9 @@ pub(crate) struct Observation {
     /// A request that was sent during the hold got no answer, and a connection still waited to be accepted.
     #[serde(default)]
     pub(crate) has_a_backlog: bool,
+    /// When the hold ended, a store owed an answer to a statement that was sent during it.
+    #[serde(default)]
+    pub(crate) has_a_blocked_statement: bool,
     /// When a first start was over.
     #[serde(default)]
     pub(crate) ready_ns: u64,

@@ -176,7 +176,7 @@ pub struct Scene {
     pub(crate) waits_s: Vec<u64>,
     /// In a race without an aim: the calls of both requests are held, so that each makes one at a time.
     pub(crate) is_in_step: bool,
-    /// In a race without an aim: both requests arrive at the same moment, and take turns at each lock in memory.
+    /// In a race: when the hold has ended, the rival gets each lock in memory that it waits for as soon as that is free.
     pub(crate) has_fair_locks: bool,
     /// It is the control of another scene: all is the same, but for the fault.
     pub(crate) is_spared: bool,

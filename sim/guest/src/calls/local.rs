@@ -8,8 +8,8 @@ use super::futex::ANY;
 use crate::abi::{Result, fail};
 use crate::files::{Description, Epoll, Socket, TimerFd};
 use crate::host::{HostProcess, LOCAL_CALLS, LocalCall, MOST_LOCAL_CALLS, Promises};
+use crate::inspect;
 use crate::tasks::{FutexKey, Thread};
-use crate::{inspect, tap};
 use libc::*;
 use std::rc::Rc;
 
@@ -30,7 +30,7 @@ impl Thread {
             self.system.futexes.with_words_in(space_id, |words| promises.list_waiters(words)) == Some(true);
         let is_known = |number| match number {
             // A thread cannot stand still for a waiter in the stub.
-            SYS_futex => knows_waiters && !tap::are_locks_fair(),
+            SYS_futex => knows_waiters && !self.has_fair_locks(),
             SYS_epoll_wait | SYS_epoll_pwait => is_idle,
             SYS_read => drained.is_some(),
             SYS_recvfrom => {

@@ -123,6 +123,9 @@ impl Thread {
             let lock = self.lockable(&description)?.lock_in_the_way(owner, kind.or_errno(EINVAL)?, range)?;
             return self.memory().put_record(request, describe(lock));
         }
+        if kind == Some(LockKind::Shared) {
+            self.pass_the_read_tap(Some(range.start), || description.file.name()).await;
+        }
         let is_a_try = kind == Some(LockKind::Exclusive) && matches!(command, F_SETLK | F_OFD_SETLK);
         let is_refused = is_a_try && self.is_refused_a_lock(range.start, &|| description.file.name());
         self.obey().await?;

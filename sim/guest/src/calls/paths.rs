@@ -186,6 +186,9 @@ impl Thread {
             }
             false => self.open_found(&found, flags, mode)?,
         };
+        if !changes && flags & O_ACCMODE != O_WRONLY && description.downcast::<DiskFile>().is_some() {
+            self.pass_the_read_tap(None, || description.file.name()).await;
+        }
         if let Some((spot, found)) = watched {
             watches::tell(&spot, IN_OPEN, found.is_directory());
             if changes && found.exists() {

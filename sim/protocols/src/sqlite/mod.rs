@@ -24,6 +24,13 @@ pub fn is_the_write_lock(start: u64, path: &dyn Fn() -> std::path::PathBuf) -> b
     start == 0x4000_0001 || start == 120 && path().to_string_lossy().ends_with(INDEX)
 }
 
+/// Whether a shared lock on this byte begins a read: one of the read marks in the index of a log, or the `PENDING` byte
+/// of a database with a journal.
+#[doc(hidden)]
+pub fn begins_a_read(start: u64, path: &str) -> bool {
+    start == 0x4000_0000 || (123..=127).contains(&start) && path.ends_with(INDEX)
+}
+
 /// The database that a file belongs to, if it is one of SQLite's.
 pub fn database_of(path: &str) -> &str {
     [LOG, JOURNAL, INDEX].iter().find_map(|end| path.strip_suffix(end)).unwrap_or(path)

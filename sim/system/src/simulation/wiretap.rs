@@ -9,7 +9,7 @@ use seedstorm::guest;
 use seedstorm::guest::threads::caller::{self, Order};
 use seedstorm::plan::model::Deed;
 use seedstorm_protocols::sqlite;
-use seedstorm_protocols::trace::{Act, Event, Listener, Peer, Trace, Write};
+use seedstorm_protocols::trace::{Act, Event, FILE_READ, Listener, Peer, Trace, Write};
 use seedstorm_trials::{Aim, Call, Fault, Sample};
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
@@ -28,7 +28,7 @@ pub(super) struct Wiretap {
     /// The event whose stack is wanted, and whether its scene has begun.
     pub(super) sample: Option<(Sample, bool)>,
     pub(super) sampled_machine: Option<MachineId>,
-    /// Keeps a thread from changing its file.
+    /// Keeps a thread from changing or reading its file.
     hold: Option<Arc<()>>,
     /// The machine and the thread that find their lock taken. A thread that is held there would keep all others of its
     /// process out, since SQLite has a mutex around the call.
@@ -84,6 +84,12 @@ pub(super) fn install(world: &World, system: &Arc<System>, wiretap: &Arc<Mutex<W
         sqlite::is_the_write_lock(start, path)
             && place_of(&own, id).is_some_and(|place| tap.lock().hear_lock(place, thread, &path()))
     })));
+    let (own, tap) = (system.clone(), wiretap.clone());
+    guest::tap::set_for_reads(Some(Box::new(move |id, lock_start, path| {
+        let is_wanted = tap.lock().waits_for_a_file_read();
+        let place = is_wanted.then(|| place_of(&own, id)).flatten();
+        place.and_then(|place| tap.lock().hear_file_read(place, lock_start, &path())).unwrap_or_default()
+    })));
 }
 
 fn index(world: &World, system: &System, id: MachineId) -> Option<usize> {
@@ -101,6 +107,7 @@ pub(super) fn remove(world: &World) {
     world.set_tap(None);
     guest::tap::set(None);
     guest::tap::set_for_locks(None);
+    guest::tap::set_for_reads(None);
 }
 
 impl Wiretap {
@@ -233,6 +240,23 @@ impl Wiretap {
             _ => Act::Change,
         };
         self.trace.hear_change(place, act, &path.to_string_lossy()).then(|| self.spring())??;
+        Some(Arc::downgrade(self.hold.insert(Arc::default())))
+    }
+
+    /// Reads of files are many, so they are events only until the trap has caught the one that it waits for.
+    fn waits_for_a_file_read(&self) -> bool {
+        self.caught.is_none() && self.trap.as_ref().is_some_and(|(aim, _)| aim.shape.starts_with(FILE_READ))
+    }
+
+    fn hear_file_read(
+        &mut self,
+        place: (usize, u64),
+        lock_start: Option<u64>,
+        path: &Path,
+    ) -> Option<Weak<()>> {
+        let path = path.to_string_lossy();
+        lock_start.is_none_or(|start| sqlite::begins_a_read(start, &path)).then_some(())?;
+        self.trace.hear_file_read(place, sqlite::database_of(&path)).then(|| self.spring())??;
         Some(Arc::downgrade(self.hold.insert(Arc::default())))
     }
 

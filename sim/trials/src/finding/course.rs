@@ -71,6 +71,9 @@ impl Wording<'_> {
     /// In place of the changes of its files, a transaction of SQLite has one line.
     fn statement(&self, seen: &Observation, place: usize) -> Option<String> {
         let event = &seen.events[place];
+        if event.is_a_file_read() {
+            return (seen.caught == Some(place)).then(|| self.shape(event));
+        }
         let Some(database) = self.setting.rehearsal.sqlite_of(event) else { return Some(self.shape(event)) };
         let until = self.transactions_until_the_aim(seen);
         let number = match until.last() {
@@ -152,6 +155,12 @@ impl Wording<'_> {
         );
         let mark = if is_held { String::new() } else { format!("[{}] ", self.kind.words(None)) };
         lines.push(marked(&format!("{mark}{}", self.statement(seen, caught).unwrap_or_default())));
+        if scene.has_fair_locks {
+            // From here on both requests run, and they may share a connection or a file.
+            let takes_over = Statement { request: 1, ..marked("[takes that lock]") };
+            lines.extend([marked("[releases a lock before it writes]"), takes_over]);
+            return lines;
+        }
         lines.into_iter().chain(part(said(after), CONTEXT)).collect()
     }
 

@@ -45,7 +45,7 @@ use crate::scene::{Depth, Fault, Order, Scene, Variation};
 use crate::setting::Setting;
 use crate::state::{Change, Place, Source};
 use references::Lesson;
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeSet;
 
 /// Why there is no verdict yet.
 pub(crate) enum Stop {
@@ -156,9 +156,6 @@ pub(crate) struct Memory {
     pub(crate) is_scouting: bool,
     /// What the last scene has left in the stores, if it was judged at [`Depth::Bare`].
     pub(crate) divergence: Option<Divergence>,
-    /// Whether two requests still have to take turns at a lock in memory. They need not if no hold has met such a lock.
-    /// A confirmation plays no holds, so it has no entry.
-    pub(crate) races_at_a_lock: BTreeMap<Order, bool>,
     /// See [`Scene::only_reads`].
     only_reads: Vec<usize>,
     /// How many the trial has.

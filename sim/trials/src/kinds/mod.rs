@@ -3,6 +3,7 @@
 //! likeliest of them, and `tail` those of its jobs.
 
 mod aims;
+mod lock_gap;
 mod prediction;
 mod tail;
 

@@ -1,6 +1,6 @@
 //! A step is held at a statement while it runs a second time, or while another step does.
 
-use super::{Aimed, Kind, Turn, USUAL};
+use super::{Aimed, Kind, Turn, USUAL, lock_gap};
 use crate::judge::{Alarm, Asked, Flaw, Judge, allowed};
 use crate::observation::{Answer, Observation};
 use crate::rehearsal::Touch;
@@ -8,7 +8,7 @@ use crate::scene::{Depth, Fault, Request, Scene, Variation};
 use crate::spec::TrialSpec;
 use crate::subjects::Subject;
 use seedstorm_protocols::pattern::{is_random, replace_words};
-use seedstorm_protocols::trace::{Act, Event};
+use seedstorm_protocols::trace::Act;
 
 const MEETINGS: u64 = 4;
 
@@ -96,11 +96,8 @@ pub(super) fn judge(judge: &mut Judge<'_>, scene: &Scene) -> Asked<Vec<Alarm>> {
     }
     let (mut damage, scene) = (judge.judge(scene)?, scene.at(judge.memory.depth));
     let seen = judge.see(&scene)?;
-    if scene.aim.is_some() {
-        let has_met_one = has_met_a_lock_in_memory(judge, &seen);
-        *judge.memory.races_at_a_lock.entry(scene.requests.clone()).or_default() |= has_met_one;
-    } else if damage.is_none() && judge.memory.divergence.is_none() {
-        damage = race_at_the_lock(judge, &scene)?;
+    if damage.is_none() && judge.memory.divergence.is_none() {
+        damage = lock_gap::search(judge, &scene, &seen)?;
     }
     // A lock in memory cannot be heard, so nothing can aim at the gap between two sections that it guards.
     let (rehearsal, held) = (judge.rehearsal(), seen.caught.map(|place| &seen.events[place]));
@@ -125,36 +122,6 @@ pub(super) fn judge(judge: &mut Judge<'_>, scene: &Scene) -> Asked<Vec<Alarm>> {
         error => error.map(Flaw::ServerError),
     };
     Ok(flaw.map(|it| Alarm::new(&scene, it)).into_iter().chain(damage).collect())
-}
-
-/// Whether the rival was accepted during the hold, and has then waited without a word to any store.
-fn has_met_a_lock_in_memory(judge: &Judge<'_>, seen: &Observation) -> bool {
-    let Some(held) = seen.caught else { return false };
-    let is_work_of_the_rival = |event: &Event| {
-        event.at_ns < seen.released_ns
-            && event.actor == seen.events[held].actor
-            && (event.act == Act::Lock || judge.rehearsal().is_news(event))
-    };
-    seen.answers[1].at_ns > seen.released_ns
-        && !seen.has_a_backlog
-        && !seen.events[held + 1..].iter().any(is_work_of_the_rival)
-}
-
-/// A request may let go of such a lock between its read and its write, where there is nothing to hold it at. So both
-/// are sent together, and take turns at that lock. This follows the holds, whose findings name a statement.
-fn race_at_the_lock(judge: &mut Judge<'_>, aimless: &Scene) -> Asked<Option<Alarm>> {
-    if judge.memory.races_at_a_lock.get(&aimless.requests) == Some(&false) {
-        return Ok(None);
-    }
-    for salt in 1..MEETINGS {
-        let together = Scene { has_fair_locks: true, ..aimless.varied(Variation::Reseeded(!salt)) };
-        let alarm = judge.judge(&together)?;
-        if alarm.is_some() || judge.memory.divergence.is_some() {
-            return Ok(alarm);
-        }
-    }
-    judge.memory.races_at_a_lock.insert(aimless.requests.clone(), false);
-    Ok(None)
 }
 
 /// A proxy may give up before the user does.

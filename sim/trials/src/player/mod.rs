@@ -3,12 +3,14 @@
 //! | module | what it holds |
 //! |---|---|
 //! | `user` | sending single steps |
+//! | `race` | a second request while the first is held |
 //! | `jobs` | waiting for what follows a request, and the faults that need that time |
 //! | `strain`, `later` | scenes that ask whether the application keeps serving |
 //! | `stored`, `reads` | the state at the end: what the stores hold, and what the application shows |
 
 mod jobs;
 mod later;
+mod race;
 mod reads;
 mod stored;
 mod strain;
@@ -24,11 +26,10 @@ use crate::observation::{Answer, Observation};
 use crate::rehearsal::{PAUSE, Rehearsal};
 use crate::scene::{Depth, Fault, Request, Scene, Variation};
 use crate::setting::Setting;
-use futures::future::{OptionFuture, join};
+use futures::future::join;
 use rt::time::{Instant, sleep, sleep_until};
 use seedstorm_load::walk::Walk;
 use seedstorm_protocols::sqlite::JOURNAL;
-use std::cell::Cell;
 use std::time::Duration;
 use user::{ask, go_on, insist, until};
 
@@ -45,7 +46,6 @@ const LAG: Duration = Duration::from_secs(2);
 const LEAPS: i32 = 40;
 const FIRST_LEAP: Duration = Duration::from_micros(50);
 const LEAP: Duration = Duration::from_millis(130);
-const ARRIVAL: Duration = Duration::from_millis(50);
 const CRASH_LOOP: u64 = 4;
 
 /// What the users have before a step.
@@ -331,59 +331,6 @@ impl<'a, L: Lab> Player<'a, L> {
             matches!(self.lab.files(*machine, |path| path == journal).get(&journal), Some(Some((1.., _))))
         };
         self.rehearsal.stores.sqlite.iter().filter(is_hot).map(|(_, database)| database.clone()).collect()
-    }
-
-    /// The first is held until the second has ended, or waits too. Without an aim they are sent together.
-    async fn race(&self, [first, second]: [&Request; 2], scene: &Scene, seen: &mut Observation) -> [Sent; 2] {
-        let (lab, has_ended) = (self.lab, Cell::new(false));
-        let held = async { (self.submit(first, self.sender_of(first).walk).await, has_ended.set(true)).0 };
-        let rival = async {
-            until(|| scene.aim.is_none() || has_ended.get() || lab.caught().is_some()).await;
-            self.submit_during_a_hold(second, self.sender_of(second).walk, (scene, Duration::ZERO), seen)
-                .await
-        };
-        let conduct = OptionFuture::from(scene.is_in_step.then(|| self.keep_calls_in_step(scene)));
-        let arrival = OptionFuture::from(scene.has_fair_locks.then(|| self.let_both_arrive()));
-        lab.set_fair_locks(scene.has_fair_locks);
-        let (_, sent) = join(join(conduct, arrival), join(held, rival)).await;
-        lab.set_fair_locks(false);
-        sent.into()
-    }
-
-    /// Keeps the first request from being over before the second has crossed the network.
-    async fn let_both_arrive(&self) {
-        self.rehearsal.fronts.iter().for_each(|front| self.lab.set_paused(*front, true));
-        sleep(ARRIVAL).await;
-        self.rehearsal.fronts.iter().for_each(|front| self.lab.set_paused(*front, false));
-    }
-
-    /// The hold ends so long after the answer, or when the request waits too.
-    async fn submit_during_a_hold(
-        &self,
-        request: &Request,
-        walk: Walk,
-        (scene, longer): (&Scene, Duration),
-        seen: &mut Observation,
-    ) -> Sent {
-        let mut sent = std::pin::pin!(self.submit(request, walk));
-        let early = rt::select! {
-            sent = &mut sent => Some(sent),
-            () = self.settle(Depth::Stored) => None,
-        };
-        if early.is_none() && scene.variation != Variation::None {
-            sleep(2 * QUIET).await;
-        } else if early.is_some() && !longer.is_zero() {
-            sleep(longer).await;
-        }
-        if early.is_none() || scene.variation != Variation::Frozen {
-            seen.has_a_backlog = early.is_none() && self.lab.has_a_backlog();
-            seen.released_ns = self.lab.now_ns();
-            self.lab.release();
-        }
-        match early {
-            Some(sent) => sent,
-            None => sent.await,
-        }
     }
 
     /// Never returns.

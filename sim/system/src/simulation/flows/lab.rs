@@ -228,8 +228,9 @@ impl Lab for SimulatedLab<'_> {
         self.context.shared.wiretap.lock().hold_calls(self.context.stage.world(), holds);
     }
 
-    fn set_fair_locks(&self, are_fair: bool) {
-        seedstorm::guest::tap::set_fair_locks(are_fair);
+    fn make_locks_fair(&self, machine: usize, time: Duration) {
+        let until_ns = self.now_ns() + time.as_nanos() as u64;
+        seedstorm::guest::tap::make_locks_fair(self.context.machine(machine), until_ns);
     }
 
     fn attempts(&self) -> Vec<u64> {

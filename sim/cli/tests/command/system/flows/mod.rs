@@ -6,6 +6,8 @@ mod files;
 mod findings;
 mod habits;
 #[cfg(feature = "second-tier")]
+mod lock_gap;
+#[cfg(feature = "second-tier")]
 mod long;
 #[cfg(feature = "second-tier")]
 mod overlap;

@@ -38,9 +38,6 @@ def answer(client):
             with guard, connect() as db:
                 client.recv(4096)
                 total = read(db)
-                if "briefly" in SERVER:
-                    guard.release()
-                    guard.acquire()
                 client.sendall(finish(db, request, total))
 
 

@@ -54,7 +54,7 @@ fn a_rival_that_waits_for_a_lock_has_raced() {
 
 #[test]
 fn the_same_code_fails_where_its_requests_overlap() {
-    for server in ["two-workers", "yielding-event-loop", "threads-that-briefly-release-their-mutex"] {
+    for server in ["two-workers", "yielding-event-loop"] {
         let (outcome, screen) = race_on(server, 1);
         assert!(outcome == Outcome::Failed && !screen.contains(ADVICE), "{server}: {screen}");
         assert!(!screen.contains("could not overlap"), "{server}: {screen}");

@@ -1,0 +1,80 @@
+//! A request may read under a lock of the application's own, release it, and take it again to write. A hold at the write
+//! then keeps the rival out, and the gap has no statement to aim at. So the request is held at its read, until the rival
+//! waits for the lock. Locks are then made fair, which lets the rival in at the gap.
+
+use crate::judge::{Alarm, Asked, Judge};
+use crate::observation::Observation;
+use crate::rehearsal::Rehearsal;
+use crate::scene::{Aim, Scene};
+use seedstorm_protocols::trace::{Act, Event, FILE_READ};
+
+/// Counted backwards from the write.
+const MOST_READS: usize = 12;
+
+/// For a race whose hold has done no damage. It goes back from there, read by read, for as long as the rival has to wait.
+pub(super) fn search(judge: &mut Judge<'_>, race: &Scene, seen: &Observation) -> Asked<Option<Alarm>> {
+    let Some(aim) = race.aim.as_ref().filter(|_| waits_for_a_lock_of_the_application(seen)) else {
+        return Ok(None);
+    };
+    let reads = reads_before(judge, race, aim, seen)?;
+    for read in reads.iter().rev().take(MOST_READS) {
+        let scene = Scene { aim: Some(read.clone()), has_fair_locks: true, ..race.clone() };
+        let alarm = judge.judge(&scene)?;
+        if alarm.is_some() || judge.memory.divergence.is_some() {
+            return Ok(alarm);
+        } else if !has_the_rival_waited(&*judge.see(&scene)?) {
+            // It has overtaken all earlier reads too.
+            return Ok(None);
+        }
+    }
+    if reads.len() > MOST_READS {
+        let name = judge.rehearsal().name(race.requests[0].step);
+        judge
+            .memory
+            .omissions
+            .insert(format!("`{name}` was held at only {MOST_READS} of its reads under a lock"));
+    }
+    Ok(None)
+}
+
+fn has_the_rival_waited(race: &Observation) -> bool {
+    race.answers[1].at_ns > race.released_ns
+}
+
+/// Whether the rival has waited during the hold, and neither to be accepted nor for a lock of a store.
+fn waits_for_a_lock_of_the_application(race: &Observation) -> bool {
+    let Some(held) = race.caught else { return false };
+    let tries_to_lock_sqlite = |event: &Event| event.act == Act::Lock && event.at_ns < race.released_ns;
+    has_the_rival_waited(race)
+        && !race.has_a_backlog
+        && !race.has_a_blocked_statement
+        && !race.events[held + 1..].iter().any(tries_to_lock_sqlite)
+}
+
+/// The reads of data that the first request makes before it comes to `write`, in their order.
+fn reads_before(judge: &Judge<'_>, race: &Scene, write: &Aim, seen: &Observation) -> Asked<Vec<Aim>> {
+    let rehearsal = judge.rehearsal();
+    // Reads of files are heard only while a trap waits for one. No read has this shape, so nothing is held.
+    let no_read = Aim { shape: FILE_READ.to_owned(), nth: 1, then: None };
+    let has_files = !rehearsal.stores.sqlite.is_empty()
+        || seen.events.iter().any(|event| rehearsal.is_in_a_data_file(event));
+    let events = match has_files {
+        true => &judge.see(&Scene { aim: Some(no_read), ..race.clone() })?.get().events,
+        false => &seen.events,
+    };
+    let end = (0..events.len()).find(|place| write.is_last_of(&events[..=*place])).unwrap_or(0);
+    let reads = (0..end).filter(|place| rehearsal.reads_data(&events[*place], events));
+    Ok(reads.map(|place| Aim::at(events, place)).collect())
+}
+
+impl Rehearsal {
+    /// A file counts only if one of the `events` changes it.
+    fn reads_data(&self, event: &Event, events: &[Event]) -> bool {
+        if event.is_a_file_read() {
+            let changes_it = |other: &Event| other.peer == event.peer && self.is_in_a_data_file(other);
+            self.sqlite_of(event).is_some() || events.iter().any(changes_it)
+        } else {
+            event.act == Act::Send && self.is_news(event) && !event.statement.reads.is_empty()
+        }
+    }
+}

@@ -1,0 +1,90 @@
+//! A second request is sent while the first is held.
+
+use super::user::until;
+use super::{Player, QUIET, Sent};
+use crate::lab::Lab;
+use crate::observation::Observation;
+use crate::scene::{Depth, Request, Scene, Variation};
+use futures::future::{OptionFuture, join};
+use rt::time::sleep;
+use seedstorm_load::walk::Walk;
+use seedstorm_protocols::trace::Act;
+use std::cell::Cell;
+use std::time::Duration;
+
+/// Fair locks slow a program down, and must not make its requests time out.
+const TIME_OF_FAIR_LOCKS: Duration = Duration::from_secs(3);
+
+impl<L: Lab> Player<'_, L> {
+    /// The first is held until the second has ended, or waits too. Without an aim they are sent together.
+    pub(super) async fn race(
+        &self,
+        [first, second]: [&Request; 2],
+        scene: &Scene,
+        seen: &mut Observation,
+    ) -> [Sent; 2] {
+        let has_ended = Cell::new(false);
+        let held = async {
+            let sent = self.submit(first, self.sender_of(first).walk).await;
+            has_ended.set(true);
+            sent
+        };
+        let rival = async {
+            until(|| scene.aim.is_none() || has_ended.get() || self.lab.caught().is_some()).await;
+            self.submit_during_a_hold(second, self.sender_of(second).walk, (scene, Duration::ZERO), seen)
+                .await
+        };
+        let conduct = OptionFuture::from(scene.is_in_step.then(|| self.keep_calls_in_step(scene)));
+        let (_, sent) = join(conduct, join(held, rival)).await;
+        sent.into()
+    }
+
+    /// The hold ends so long after the answer, or when the request waits too.
+    pub(super) async fn submit_during_a_hold(
+        &self,
+        request: &Request,
+        walk: Walk,
+        (scene, longer): (&Scene, Duration),
+        seen: &mut Observation,
+    ) -> Sent {
+        let mut sent = std::pin::pin!(self.submit(request, walk));
+        let early = rt::select! {
+            sent = &mut sent => Some(sent),
+            () = self.settle(Depth::Stored) => None,
+        };
+        if early.is_none() && scene.variation != Variation::None {
+            sleep(2 * QUIET).await;
+        } else if early.is_some() && !longer.is_zero() {
+            sleep(longer).await;
+        }
+        if early.is_none() || scene.variation != Variation::Frozen {
+            seen.has_a_backlog = early.is_none() && self.lab.has_a_backlog();
+            seen.has_a_blocked_statement = early.is_none() && self.has_a_blocked_statement();
+            seen.released_ns = self.lab.now_ns();
+            if let Some(held) = self.lab.caught().filter(|_| scene.has_fair_locks) {
+                let machine = self.lab.with_trace(|trace| trace.events[held].actor);
+                self.lab.make_locks_fair(machine, TIME_OF_FAIR_LOCKS);
+            }
+            self.lab.release();
+        }
+        match early {
+            Some(sent) => sent,
+            None => sent.await,
+        }
+    }
+
+    /// Whether the machine of the held statement has sent a store another one since, which is still unanswered.
+    fn has_a_blocked_statement(&self) -> bool {
+        let Some(place) = self.lab.caught() else { return false };
+        self.lab.with_trace(|trace| {
+            let held = &trace.events[place];
+            trace.events[place + 1..].iter().any(|event| {
+                (event.act, event.actor) == (Act::Send, held.actor)
+                    && event.connection != held.connection
+                    && self.rehearsal.is_news(event)
+                    && self.rehearsal.protocol_of(&event.peer).is_some()
+                    && trace.awaits_a_reply(event.connection)
+            })
+        })
+    }
+}
