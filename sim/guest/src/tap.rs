@@ -7,7 +7,9 @@ use crate::tasks::Thread;
 use crate::trigger::Deed;
 use kernel::machine::MachineId;
 use seedstorm_plan::model;
-use std::cell::{Cell, RefCell};
+use std::cell::RefCell;
+use std::collections::BTreeSet;
+use std::ops::Range;
 use std::path::{Path, PathBuf};
 use std::sync::Weak;
 
@@ -28,12 +30,22 @@ pub type LockTap = Box<dyn Fn(MachineId, i32, u64, &dyn Fn() -> PathBuf) -> bool
 #[doc(hidden)]
 pub type ReadTap = Box<dyn Fn(MachineId, Option<u64>, &dyn Fn() -> PathBuf) -> Weak<()>>;
 
+/// See [`make_locks_fair`].
+struct Handover {
+    machine: MachineId,
+    began_waiting_ns: Range<u64>,
+    until_ns: u64,
+    /// Each is noted when its wait ends.
+    favoured_threads: BTreeSet<i32>,
+    /// How many waits of those threads have ended.
+    wakings: u64,
+}
+
 thread_local! {
     static TAP: RefCell<Option<Tap>> = const { RefCell::new(None) };
     static LOCK_TAP: RefCell<Option<LockTap>> = const { RefCell::new(None) };
     static READ_TAP: RefCell<Option<ReadTap>> = const { RefCell::new(None) };
-    /// The machine whose locks are fair, and until when.
-    static FAIR_LOCKS: Cell<Option<(MachineId, u64)>> = const { Cell::new(None) };
+    static HANDOVER: RefCell<Option<Handover>> = const { RefCell::new(None) };
 }
 
 /// Replaces the tap of this run. One that holds nothing changes nothing in it.
@@ -50,27 +62,55 @@ pub fn set_for_locks(tap: Option<LockTap>) {
 #[doc(hidden)]
 pub fn set_for_reads(tap: Option<ReadTap>) {
     READ_TAP.set(tap);
-    FAIR_LOCKS.set(None);
+    HANDOVER.set(None);
 }
 
-/// Until then, a thread of this machine stands still after it has woken another from a futex. So it cannot take a lock
-/// again before the thread that has waited for it.
+/// Favours the threads of a machine that still wait for a futex, and have begun that within `began_waiting_ns`. Until
+/// `until_ns`, any other thread there stands still after it has woken one of them. So it cannot take a lock again
+/// before the thread that has waited for it.
 #[doc(hidden)]
-pub fn make_locks_fair(machine: MachineId, until_ns: u64) {
-    FAIR_LOCKS.set(Some((machine, until_ns)));
+pub fn make_locks_fair(machine: MachineId, began_waiting_ns: Range<u64>, until_ns: u64) {
+    HANDOVER.set(Some(Handover {
+        machine,
+        began_waiting_ns,
+        until_ns,
+        favoured_threads: BTreeSet::new(),
+        wakings: 0,
+    }));
 }
 
 impl Thread {
-    pub(crate) fn has_fair_locks(&self) -> bool {
-        FAIR_LOCKS.get().is_some_and(|(machine, until_ns)| {
-            machine == self.system.machine && self.system.world.now_ns() < until_ns
-        })
+    /// `None` unless the locks of its machine are fair.
+    fn with_handover<T>(&self, look: impl FnOnce(&mut Handover) -> T) -> Option<T> {
+        let is_in_force = |handover: &&mut Handover| {
+            handover.machine == self.system.machine && self.system.world.now_ns() < handover.until_ns
+        };
+        HANDOVER.with_borrow_mut(|handover| handover.as_mut().filter(is_in_force).map(look))
     }
 
-    /// Lets the threads that it has woken go first, if locks are fair. Returns their count.
+    /// After a wait for a futex.
+    pub(crate) fn note_a_wait(&self, began_ns: u64) {
+        self.with_handover(|handover| {
+            if handover.began_waiting_ns.contains(&began_ns) {
+                handover.favoured_threads.insert(self.tid());
+            }
+            handover.wakings += u64::from(handover.favoured_threads.contains(&self.tid()));
+        });
+    }
+
+    pub(crate) fn yields_to_waiters(&self) -> bool {
+        self.with_handover(|handover| !handover.favoured_threads.contains(&self.tid())).unwrap_or(false)
+    }
+
+    /// Lets the threads that it has woken go first, if one of them is favoured. Returns their count.
     pub(crate) async fn yield_to(&self, woken_threads: usize) -> usize {
-        if woken_threads > 0 && self.has_fair_locks() {
-            self.system.clock.sleep(HEAD_START_NS).await;
+        if woken_threads > 0 && self.yields_to_waiters() {
+            let wakings = || self.with_handover(|handover| handover.wakings);
+            let before = wakings();
+            self.system.clock.sleep(GLANCE_NS).await;
+            if wakings() > before {
+                self.system.clock.sleep(HEAD_START_NS).await;
+            }
         }
         woken_threads
     }

@@ -134,8 +134,8 @@ pub trait Lab {
     fn mute(&self, machines: Option<&[usize]>);
     /// Lets go of the statements and calls that this has held. From now on it holds all further ones, or none.
     fn hold_calls(&self, holds: bool);
-    /// For this time, a thread on the machine that waits for a lock in memory gets it as soon as it is free.
-    fn make_locks_fair(&self, machine: usize, time: Duration);
+    /// For this time, a thread that has begun to wait for a lock in memory since then gets it as soon as it is free.
+    fn make_locks_fair(&self, machine: usize, since_ns: u64, time: Duration);
     /// When the trap has kept a call from a server that is silent or absent.
     fn attempts(&self) -> Vec<u64>;
     /// Those of the application.

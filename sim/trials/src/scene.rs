@@ -5,6 +5,7 @@ use seedstorm_load::walk::Edit;
 use seedstorm_protocols::pattern::is_random;
 use seedstorm_protocols::trace::Event;
 use serde::{Deserialize, Serialize};
+use std::time::Duration;
 
 /// One request. It has no `Debug`: it may hold secrets.
 #[derive(Clone, Default, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
@@ -177,7 +178,7 @@ pub struct Scene {
     /// In a race without an aim: the calls of both requests are held, so that each makes one at a time.
     pub(crate) is_in_step: bool,
     /// In a race: when the hold has ended, the rival gets each lock in memory that it waits for as soon as that is free.
-    pub(crate) has_fair_locks: bool,
+    pub(crate) handover: Option<Handover>,
     /// It is the control of another scene: all is the same, but for the fault.
     pub(crate) is_spared: bool,
 }
@@ -206,6 +207,15 @@ impl Scene {
     pub(crate) fn is_a_power_loss(&self) -> bool {
         matches!(self.fault, Some(Fault::PowerLoss(_)))
     }
+}
+
+/// When a hold ends after which locks are fair.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+pub(crate) enum Handover {
+    /// As any other does: when the rival has been answered, or is quiet.
+    WhenQuiet,
+    /// This long after the rival was sent, since it would give up.
+    After(Duration),
 }
 
 /// The one thing that an experiment changes.

@@ -45,7 +45,10 @@ impl Thread {
         fail_if(self.memory().get::<i32>(word)? != expected, EAGAIN)?;
         let waiting = self.system.futexes.wait(self.futex_key(word), bitset, self.waker());
         let restart = if deadline.is_some() { Restart::Never } else { Restart::IfAsked };
-        self.wait(deadline, restart, |_| Ok(waiting.is_woken().then_some(0))).await?.or_errno(ETIMEDOUT)
+        let began_ns = self.system.world.now_ns();
+        let woken = self.wait(deadline, restart, |_| Ok(waiting.is_woken().then_some(0))).await;
+        self.note_a_wait(began_ns);
+        woken?.or_errno(ETIMEDOUT)
     }
 
     fn futex_wake(&self, word: u64, most: i32, bitset: u32) -> usize {

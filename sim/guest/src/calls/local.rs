@@ -30,7 +30,7 @@ impl Thread {
             self.system.futexes.with_words_in(space_id, |words| promises.list_waiters(words)) == Some(true);
         let is_known = |number| match number {
             // A thread cannot stand still for a waiter in the stub.
-            SYS_futex => knows_waiters && !self.has_fair_locks(),
+            SYS_futex => knows_waiters && !self.yields_to_waiters(),
             SYS_epoll_wait | SYS_epoll_pwait => is_idle,
             SYS_read => drained.is_some(),
             SYS_recvfrom => {

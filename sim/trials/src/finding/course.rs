@@ -155,10 +155,9 @@ impl Wording<'_> {
         );
         let mark = if is_held { String::new() } else { format!("[{}] ", self.kind.words(None)) };
         lines.push(marked(&format!("{mark}{}", self.statement(seen, caught).unwrap_or_default())));
-        if scene.has_fair_locks {
+        if scene.handover.is_some() {
             // From here on both requests run, and they may share a connection or a file.
-            let takes_over = Statement { request: 1, ..marked("[takes that lock]") };
-            lines.extend([marked("[releases a lock before it writes]"), takes_over]);
+            lines.push(Statement { request: 1, ..marked("[gets each lock that the other releases]") });
             return lines;
         }
         lines.into_iter().chain(part(said(after), CONTEXT)).collect()

@@ -5,35 +5,39 @@
 use crate::judge::{Alarm, Asked, Judge};
 use crate::observation::Observation;
 use crate::rehearsal::Rehearsal;
-use crate::scene::{Aim, Scene};
+use crate::scene::{Aim, Handover, Scene};
 use seedstorm_protocols::trace::{Act, Event, FILE_READ};
+use std::time::Duration;
 
 /// Counted backwards from the write.
 const MOST_READS: usize = 12;
 
-/// For a race whose hold has done no damage. It goes back from there, read by read, for as long as the rival has to wait.
+/// For a race whose hold has done no damage. It goes back from there, read by read, for as long as the rival is kept out.
 pub(super) fn search(judge: &mut Judge<'_>, race: &Scene, seen: &Observation) -> Asked<Option<Alarm>> {
-    let Some(aim) = race.aim.as_ref().filter(|_| waits_for_a_lock_of_the_application(seen)) else {
-        return Ok(None);
-    };
+    let (Some(aim), Some(handover)) = (&race.aim, handover_for(judge, race, seen)?) else { return Ok(None) };
     let reads = reads_before(judge, race, aim, seen)?;
     for read in reads.iter().rev().take(MOST_READS) {
-        let scene = Scene { aim: Some(read.clone()), has_fair_locks: true, ..race.clone() };
+        let scene = Scene { aim: Some(read.clone()), handover: Some(handover), ..race.clone() };
         let alarm = judge.judge(&scene)?;
         if alarm.is_some() || judge.memory.divergence.is_some() {
             return Ok(alarm);
-        } else if !has_the_rival_waited(&*judge.see(&scene)?) {
-            // It has overtaken all earlier reads too.
+        }
+        let seen = judge.see(&scene)?;
+        if seen.answers[1].is_success && !has_the_rival_waited(&seen) {
+            // It has come between the write and all earlier reads.
             return Ok(None);
         }
     }
-    if reads.len() > MOST_READS {
-        let name = judge.rehearsal().name(race.requests[0].step);
-        judge
-            .memory
-            .omissions
-            .insert(format!("`{name}` was held at only {MOST_READS} of its reads under a lock"));
-    }
+    let name = judge.rehearsal().name(race.requests[0].step);
+    let why = match reads.len() {
+        0 => "none of its reads was heard".to_owned(),
+        1..=MOST_READS => return Ok(None),
+        _ => format!("it was held at only {MOST_READS} of its reads"),
+    };
+    judge
+        .memory
+        .omissions
+        .insert(format!("`{name}` is unchecked where it may release its lock, since {why}"));
     Ok(None)
 }
 
@@ -41,14 +45,26 @@ fn has_the_rival_waited(race: &Observation) -> bool {
     race.answers[1].at_ns > race.released_ns
 }
 
-/// Whether the rival has waited during the hold, and neither to be accepted nor for a lock of a store.
-fn waits_for_a_lock_of_the_application(race: &Observation) -> bool {
-    let Some(held) = race.caught else { return false };
-    let tries_to_lock_sqlite = |event: &Event| event.act == Act::Lock && event.at_ns < race.released_ns;
-    has_the_rival_waited(race)
-        && !race.has_a_backlog
-        && !race.has_a_blocked_statement
-        && !race.events[held + 1..].iter().any(tries_to_lock_sqlite)
+/// `None` unless a lock of the application has kept the rival out: it has given up during the hold, or has waited, and
+/// neither to be accepted nor for a store.
+fn handover_for(judge: &Judge<'_>, race: &Scene, seen: &Observation) -> Asked<Option<Handover>> {
+    let Some(held) = seen.caught else { return Ok(None) };
+    let tries_to_lock_sqlite = |event: &Event| event.act == Act::Lock && event.at_ns < seen.released_ns;
+    let rival = &seen.answers[1];
+    if seen.has_a_backlog
+        || seen.has_a_blocked_statement
+        || seen.events[held + 1..].iter().any(tries_to_lock_sqlite)
+    {
+        Ok(None)
+    } else if has_the_rival_waited(seen) {
+        Ok(Some(Handover::WhenQuiet))
+    } else if rival.is_success {
+        Ok(None)
+    } else {
+        let in_turn = judge.reference(&race.requests, race.depth)?;
+        let patience = Duration::from_nanos(rival.took_ns());
+        Ok(in_turn.answers[1].is_success.then_some(Handover::After(patience / 2)))
+    }
 }
 
 /// The reads of data that the first request makes before it comes to `write`, in their order.

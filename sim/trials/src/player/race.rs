@@ -4,7 +4,7 @@ use super::user::until;
 use super::{Player, QUIET, Sent};
 use crate::lab::Lab;
 use crate::observation::Observation;
-use crate::scene::{Depth, Request, Scene, Variation};
+use crate::scene::{Depth, Handover, Request, Scene, Variation};
 use futures::future::{OptionFuture, join};
 use rt::time::sleep;
 use seedstorm_load::walk::Walk;
@@ -48,11 +48,13 @@ impl<L: Lab> Player<'_, L> {
         seen: &mut Observation,
     ) -> Sent {
         let mut sent = std::pin::pin!(self.submit(request, walk));
+        let sent_ns = self.lab.now_ns();
         let early = rt::select! {
             sent = &mut sent => Some(sent),
-            () = self.settle(Depth::Stored) => None,
+            () = self.wait_for_the_rival(scene) => None,
         };
-        if early.is_none() && scene.variation != Variation::None {
+        let is_brief = matches!(scene.handover, Some(Handover::After(_)));
+        if early.is_none() && scene.variation != Variation::None && !is_brief {
             sleep(2 * QUIET).await;
         } else if early.is_some() && !longer.is_zero() {
             sleep(longer).await;
@@ -61,15 +63,22 @@ impl<L: Lab> Player<'_, L> {
             seen.has_a_backlog = early.is_none() && self.lab.has_a_backlog();
             seen.has_a_blocked_statement = early.is_none() && self.has_a_blocked_statement();
             seen.released_ns = self.lab.now_ns();
-            if let Some(held) = self.lab.caught().filter(|_| scene.has_fair_locks) {
+            if let Some(held) = self.lab.caught().filter(|_| scene.handover.is_some()) {
                 let machine = self.lab.with_trace(|trace| trace.events[held].actor);
-                self.lab.make_locks_fair(machine, TIME_OF_FAIR_LOCKS);
+                self.lab.make_locks_fair(machine, sent_ns, TIME_OF_FAIR_LOCKS);
             }
             self.lab.release();
         }
         match early {
             Some(sent) => sent,
             None => sent.await,
+        }
+    }
+
+    async fn wait_for_the_rival(&self, scene: &Scene) {
+        match scene.handover {
+            Some(Handover::After(time)) => sleep(time).await,
+            _ => self.settle(Depth::Stored).await,
         }
     }
 

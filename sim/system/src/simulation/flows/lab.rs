@@ -228,9 +228,9 @@ impl Lab for SimulatedLab<'_> {
         self.context.shared.wiretap.lock().hold_calls(self.context.stage.world(), holds);
     }
 
-    fn make_locks_fair(&self, machine: usize, time: Duration) {
-        let until_ns = self.now_ns() + time.as_nanos() as u64;
-        seedstorm::guest::tap::make_locks_fair(self.context.machine(machine), until_ns);
+    fn make_locks_fair(&self, machine: usize, since_ns: u64, time: Duration) {
+        let (machine, now_ns) = (self.context.machine(machine), self.now_ns());
+        seedstorm::guest::tap::make_locks_fair(machine, since_ns..now_ns, now_ns + time.as_nanos() as u64);
     }
 
     fn attempts(&self) -> Vec<u64> {

@@ -30,6 +30,11 @@ def locked():
         tokens.get()
         yield
         tokens.put(None)
+    elif LOCK == "impatient":
+        if not plain["mutex"].acquire(timeout=0.2):
+            raise TimeoutError
+        yield
+        plain["mutex"].release()
     else:
         with plain[LOCK]:
             yield
@@ -62,6 +67,8 @@ def add(db):
     """False if another request has come between."""
     read(db, "other")
     with locked():
+        read(db, "other")
+    with locked():
         total, count = read(db, "own"), len(writes)
         read(db, "other")
         if USE == "held":
@@ -84,8 +91,11 @@ class Handler(BaseHTTPRequestHandler):
             self.answer(http.client.OK, b'{"total": %d}' % read(db, "own"))
 
     def do_POST(self):
-        with connect() as db:
-            self.answer(http.client.OK if add(db) else http.client.CONFLICT, b"{}")
+        try:
+            with connect() as db:
+                self.answer(http.client.OK if add(db) else http.client.CONFLICT, b"{}")
+        except TimeoutError:
+            self.answer(http.client.SERVICE_UNAVAILABLE, b"{}")
 
 
 with connect() as first:

@@ -21,19 +21,27 @@ fn race_on([lock, store, usage]: [&str; 3], code: i32) -> String {
 
 #[test]
 fn a_lock_of_any_kind_that_is_released_before_the_write_loses_an_update() {
-    for [lock, store] in [["mutex", "log"], ["condition", "journal"], ["semaphore", "file"], ["token", "log"]]
-    {
+    for [lock, store] in [
+        ["mutex", "log"],
+        ["condition", "journal"],
+        ["semaphore", "file"],
+        ["token", "log"],
+        ["impatient", "file"],
+    ] {
         let screen = race_on([lock, store, "released"], 1);
-        assert!(screen.contains("[releases a lock before it writes]"), "{lock}, {store}: {screen}");
+        assert!(screen.contains("[gets each lock that the other releases]"), "{lock}, {store}: {screen}");
         assert!(screen.contains("hold the application's lock from the read"), "{lock}, {store}: {screen}");
     }
 }
 
 #[test]
 fn a_lock_that_is_held_throughout_passes_and_so_does_a_write_that_checks_again() {
-    for server in
-        [["condition", "log", "held"], ["mutex", "file", "held"], ["semaphore", "journal", "checked"]]
-    {
+    for server in [
+        ["condition", "log", "held"],
+        ["mutex", "file", "held"],
+        ["semaphore", "journal", "checked"],
+        ["impatient", "log", "held"],
+    ] {
         let screen = race_on(server, 0);
         assert!(screen.contains("race 1 passed"), "{server:?}: {screen}");
     }
