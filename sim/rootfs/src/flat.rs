@@ -71,6 +71,8 @@ pub struct RootFs {
     environment: Vec<String>,
     /// By [`order`].
     entries: Vec<(PathBuf, Entry)>,
+    /// The hash of each entry's path and its index, sorted. An interpreter that starts looks for very many paths.
+    hashes: Vec<(u64, usize)>,
     links: BTreeMap<PathBuf, (Arc<Path>, u32)>,
 }
 
@@ -94,6 +96,10 @@ fn order(one: &Path, other: &Path) -> Ordering {
         Some((one, other)) => (*one != b'/', one).cmp(&(*other != b'/', other)),
         None => one.len().cmp(&other.len()),
     }
+}
+
+fn hash(plain_path: &Path) -> u64 {
+    xxh3_64(plain_path.as_os_str().as_encoded_bytes())
 }
 
 /// Without `.`, and with no more slashes than it needs.
@@ -198,7 +204,9 @@ impl RootFs {
         let mut entries = Vec::from_iter(entries.into_iter().rev().map(|it| (absolute(it.0.as_ref()), it.1)));
         entries.sort_by(|one, other| order(&one.0, &other.0));
         entries.dedup_by(|one, other| order(&one.0, &other.0).is_eq());
-        Ok(RootFs { file: Arc::new(file), configuration, environment, entries, links })
+        let mut hashes = Vec::from_iter(entries.iter().map(|(path, _)| hash(path)).zip(0..));
+        hashes.sort_unstable();
+        Ok(RootFs { file: Arc::new(file), configuration, environment, entries, hashes, links })
     }
 
     /// It holds the contents of all files.
@@ -219,7 +227,11 @@ impl RootFs {
     /// What is at an absolute path. No link is followed.
     pub fn get(&self, path: &Path) -> Option<&Entry> {
         let path = plain(path);
-        self.entries.binary_search_by(|it| order(&it.0, &path)).ok().map(|place| &self.entries[place].1)
+        let wanted = hash(&path);
+        let rest = &self.hashes[self.hashes.partition_point(|(hash, _)| *hash < wanted)..];
+        let alike = rest.iter().take_while(|(hash, _)| *hash == wanted);
+        let mut entries = alike.map(|(_, index)| &self.entries[*index]);
+        entries.find(|(own, _)| own.as_os_str() == path.as_os_str()).map(|(_, entry)| entry)
     }
 
     /// For a regular file with several names, the first of them in the order of paths, and their number. No link is
