@@ -5,12 +5,11 @@ use crate::judge::{Alarm, Damage, Observations};
 use crate::kinds::row;
 use crate::lab::Lab;
 use crate::observation::Observation;
-use crate::player::name_of_a_read;
 use crate::player::user::pause_of_a_poll;
 use crate::rehearsal::{Effect, Rehearsal};
 use crate::scene::{Depth, Fault, Order, Request, Scene};
 use crate::setting::Setting;
-use crate::state::Change;
+use crate::state::{Change, Table};
 use seedstorm_plan::TrialKind;
 use seedstorm_protocols::trace::{Act, Listener, Peer};
 use seedstorm_template::secrets::is_secret;
@@ -79,7 +78,7 @@ impl Recipe {
                 .count();
             json!({ "machine": machine, "shape": event.shape(), "nth": nth, "port": port })
         });
-        let read = |(read @ (step, is_second), signs): (Read, Vec<Value>)| json!({ "step": step, "is_second": is_second, "signs": signs, "is_sent": seen.state.has_read(&name(rehearsal, read)) });
+        let read = |(read @ (step, is_second), signs): (Read, Vec<Value>)| json!({ "step": step, "is_second": is_second, "signs": signs, "is_sent": seen.state.size(&table_of(rehearsal, read)) > 0 });
         let plan = json!({
             "how": kind,
             "fault": fault,
@@ -120,12 +119,13 @@ fn fault_for_real(setting: &Setting, scene: &Scene, seen: &Observation) -> Optio
     })
 }
 
-fn name(rehearsal: &Rehearsal, (step, is_second): Read) -> String {
-    name_of_a_read(rehearsal.name(step), is_second)
+fn table_of(rehearsal: &Rehearsal, (step, is_second): Read) -> Table {
+    Table::Read { step: rehearsal.name(step).to_owned(), is_second }
 }
 
 fn read_of(rehearsal: &Rehearsal, change: &Change) -> Option<Read> {
-    rehearsal.read_of(change).map(|step| (step, change.place.1.starts_with(&name(rehearsal, (step, true)))))
+    let is_second = matches!(change.location.table, Table::Read { is_second: true, .. });
+    rehearsal.read_of(change).map(|step| (step, is_second))
 }
 
 /// By read, the values that show the damage, and whether they tell it from every order that is allowed.
@@ -135,8 +135,9 @@ fn signs_of(
     observations: &Observations,
     lab: &impl Lab,
 ) -> (BTreeMap<Read, Vec<Value>>, bool) {
-    let count =
-        |seen: &Observation, (read, text): &(Read, String)| seen.state.count(&name(rehearsal, *read), text);
+    let count = |seen: &Observation, (read, text): &(Read, String)| {
+        seen.state.count(&table_of(rehearsal, *read), text)
+    };
     let usual = |order: &Order| {
         observations
             .of(&Scene { only_reads: scene.only_reads.clone(), ..Scene::reference(order, Depth::Shown) })
@@ -170,7 +171,7 @@ fn about(setting: &Setting, request: &Request, needed: &BTreeMap<usize, Request>
     let (rehearsal, step) = (&setting.rehearsal, request.step);
     let part = &rehearsal.parts[step];
     json!({
-        "name": name(rehearsal, (step, request.is_second)),
+        "name": table_of(rehearsal, (step, request.is_second)).to_string(),
         "is_second": request.is_second,
         "leads_up": request.is_second && step != setting.step,
         "status": part.status.filter(|_| part.failure.is_none()),

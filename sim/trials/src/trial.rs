@@ -371,7 +371,7 @@ impl<'a, L: Lab> Trial<'a, L> {
     fn noise_for(&self, alarm: &Alarm) -> Option<Vec<(String, bool)>> {
         let judge = Judge::new(self.setting, &self.observations, self.memory.clone());
         let masks = judge.masks(Depth::Shown).ok()?;
-        let shown = alarm.damage.changes.iter().filter(|it| it.place.0.is_shown());
+        let shown = alarm.damage.changes.iter().filter(|it| it.source().is_shown());
         Some(shown.map(|it| masks.noise_for(it)).collect::<Option<Vec<_>>>()?.concat())
     }
 

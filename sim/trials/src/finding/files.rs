@@ -3,6 +3,7 @@
 use super::Wording;
 use crate::judge::Alarm;
 use crate::observation::Observation;
+use crate::state::Table;
 use seedstorm_protocols::trace::{Act, Event};
 use std::path::Path;
 
@@ -59,7 +60,7 @@ impl Wording<'_> {
     pub(super) fn truncated<'e>(&self, alarm: &Alarm, seen: &'e Observation) -> Option<Truncated<'e>> {
         let write = self.write_in_place(alarm, seen)?;
         let path = write.file()?;
-        let file = format!("{}: {path}", self.setting.machines[write.actor]);
+        let file = Table::File { machine: self.setting.machines[write.actor].clone(), path: path.to_owned() };
         let lengths = [self.setting.before.length_of(&file)?, seen.state.length_of(&file)?];
         // A file may shrink on purpose. And where rows differ too, those are what the reads show.
         let is_all = alarm.damage.changes.iter().all(|it| it.table().is_none());

@@ -140,10 +140,11 @@ impl Wording<'_> {
 
     /// A row or a call too many or too few.
     fn effect_on_rows(&self, lead: &Change, alarm: &Alarm, seen: &Observation) -> Effect {
-        let rows = || alarm.damage.changes.iter().filter(|it| it.place == lead.place && it.is_a_row());
+        let rows = || alarm.damage.changes.iter().filter(|it| it.location == lead.location && it.is_a_row());
         let (more, less) =
             (rows().filter(|it| it.got.is_some()).count(), rows().filter(|it| it.wanted.is_some()).count());
-        let (found, before) = (seen.state.size(&lead.place), self.setting.before.size(&lead.place));
+        let (found, before) =
+            (seen.state.size(&lead.location.table), self.setting.before.size(&lead.location.table));
         let expected = (found + less).saturating_sub(more);
         let effect =
             |verb, found, expected: usize| Effect { verb, found, expected: Some(expected.to_string()) };
@@ -156,7 +157,7 @@ impl Wording<'_> {
                 format!("{} of `{}` to `{machine}`", counted(found, ["call", "calls"]), unmasked(shape)),
                 expected,
             ),
-            None if lead.place.0 == Source::Read || lead.is_nested() => {
+            None if lead.source() == Source::Read || lead.location.is_a_list() => {
                 let (count, how) =
                     if lead.got.is_some() { (more, "too many in") } else { (less, "missing from") };
                 let row = lead
@@ -191,14 +192,14 @@ impl Wording<'_> {
 
     /// A read, or a list inside the rows of a table.
     fn place(&self, change: &Change) -> String {
-        match self.setting.rehearsal.read_of(change) {
-            Some(read) => format!("the reply to `{}`", self.name(read)),
-            None => format!(
-                "`{}`",
-                unmasked(change.place.1.split_once(": ").map_or(&change.place.1, |it| it.1))
-                    .replace(' ', ".")
-            ),
+        if let Some(read) = self.setting.rehearsal.read_of(change) {
+            return format!("the reply to `{}`", self.name(read));
         }
+        let path = match change.location.table.on_a_machine() {
+            Some((_, name)) => format!("{name} {}", change.location.list),
+            None => change.location.to_string(),
+        };
+        format!("`{}`", unmasked(path.trim_end()).replace(' ', "."))
     }
 
     fn effect(&self, lead: &Change, alarm: &Alarm, seen: &Observation) -> Effect {
@@ -219,7 +220,7 @@ impl Wording<'_> {
             return Effect { verb: "make", found, expected: None };
         }
         let name = column.trim_matches(['(', ')']);
-        let cell = match lead.table().filter(|_| !lead.is_nested()) {
+        let cell = match lead.table().filter(|_| !lead.location.is_a_list()) {
             Some(table) if name.is_empty() || is_a_key(lead) && name == "value" => {
                 format!("`{}`", unmasked(table))
             }

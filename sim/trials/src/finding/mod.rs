@@ -20,10 +20,9 @@ mod weight;
 use crate::judge::{Alarm, Flaw, NEVER_FINISHED};
 use crate::kinds::checker;
 use crate::observation::Observation;
-use crate::player::CALLS;
 use crate::scene::Request;
 use crate::setting::Setting;
-use crate::state::{Change, Source};
+use crate::state::{CALLS, Change, Location, Source};
 use reports::record::{Damage, Difference};
 use reports::story::Line;
 use seedstorm_plan::TrialKind;
@@ -92,12 +91,12 @@ pub fn unmasked(text: &str) -> String {
 
 /// Each as `db: orders total`, also if the change is in a document that it holds. None if a whole row differs.
 fn updated_columns(change: &Change) -> Vec<String> {
-    let Some((machine, rest)) = change.place.1.split_once(": ") else { return Vec::new() };
-    let (table, paths) = match rest.split_once(' ') {
-        Some((table, list)) => (table, vec![list]),
-        None => (rest, change.columns().into_iter().map(String::as_str).collect()),
+    let Location { table, list } = &change.location;
+    let paths = match change.location.is_a_list() {
+        true => vec![list.as_str()],
+        false => change.columns().into_iter().map(String::as_str).collect(),
     };
-    let column = |path: &str| format!("{machine}: {table} {}", path.split(['.', '[']).next().unwrap_or(path));
+    let column = |path: &str| format!("{table} {}", path.split(['.', '[']).next().unwrap_or(path));
     paths.into_iter().map(column).collect()
 }
 
@@ -111,20 +110,20 @@ impl Finding {
 impl Alarm {
     fn harm(&self) -> u8 {
         let of = |change: &Change| match (&change.got, &change.wanted) {
-            _ if change.place.0 == Source::Promise => 8,
+            _ if change.source() == Source::Promise => 8,
             (None, _) => 4,
             (Some(_), Some(_)) => 2,
             (Some(_), None) => 1,
         };
-        let has_shown = self.damage.changes.iter().any(|it| it.place.0.is_shown());
-        let counted = self.damage.changes.iter().filter(|it| it.place.0.is_shown() == has_shown);
+        let has_shown = self.damage.changes.iter().any(|it| it.source().is_shown());
+        let counted = self.damage.changes.iter().filter(|it| it.source().is_shown() == has_shown);
         counted.map(of).reduce(|all, next| all | next).unwrap_or(8)
     }
 
     /// Its checker, and what that says of the step.
     fn words(&self, checker: &'static str, tables: &str) -> (&'static str, String) {
         let Self { scene, flaw, damage } = self;
-        let is_promise = damage.changes.iter().any(|it| it.place.0 == Source::Promise);
+        let is_promise = damage.changes.iter().any(|it| it.source() == Source::Promise);
         match flaw {
             Flaw::Lasting | Flaw::Lost | Flaw::NotOnce(_) if is_promise => {
                 ("lost-write", "makes a promised call too often, or too seldom".to_owned())
@@ -155,7 +154,7 @@ impl Alarm {
             Flaw::OnlyIfRepeated => {
                 ("repeated-callback", format!("takes effect twice, although its sender was not seen to repeat a call: {tables}"))
             }
-            Flaw::OnlyStored if damage.changes.iter().all(|it| it.place.1.starts_with(CALLS)) => {
+            Flaw::OnlyStored if damage.changes.iter().all(|it| it.call().is_some()) => {
                 let calls = tables.replace(CALLS, "");
                 ("hidden-damage", format!("makes a call too often or too seldom, which fails only if `promises` names it: {calls}"))
             }
@@ -222,7 +221,8 @@ impl Wording<'_> {
             }
             kind => kind.words(other),
         };
-        let tables = Vec::from_iter(BTreeSet::from_iter(damage.changes.iter().map(|it| it.place.1.as_str())));
+        let tables =
+            Vec::from_iter(BTreeSet::from_iter(damage.changes.iter().map(|it| it.location.to_string())));
         let tables = clip(&tables.join(", "), 2 * WIDTH);
         let (checker, gist) = alarm.words(checker(self.kind), &tables);
         let gist = (self.hide)(&format!("`{}` {}", self.name(step), unmasked(&gist)));
@@ -269,7 +269,7 @@ impl Wording<'_> {
         let mut requests = Vec::from_iter(self.requests(alarm, seen).iter().map(|it| it.replace('`', "")));
         requests.truncate(2);
         let fix =
-            self.fix_for_a_file(alarm, seen).filter(|_| lead.is_some_and(|it| it.place.0 == Source::Read));
+            self.fix_for_a_file(alarm, seen).filter(|_| lead.is_some_and(|it| it.source() == Source::Read));
         let file = self.truncated(alarm, seen).map(|it| format!("the file {}", (self.hide)(it.path)));
         Damage {
             headline: self.headline(at, alarm, seen, lead),
@@ -303,7 +303,7 @@ impl Wording<'_> {
         let action = rehearsal.action_name(self.setting.step).to_owned();
         let other = scene.requests.iter().map(|it| rehearsal.action_name(it.step)).find(|it| *it != action);
         let updated = Vec::from_iter(
-            damage.changes.iter().filter(|it| it.place.0 == Source::Store).map(updated_columns),
+            damage.changes.iter().filter(|it| it.source() == Source::Store).map(updated_columns),
         );
         let is_an_update = !updated.is_empty() && updated.iter().all(|it| !it.is_empty());
         let has_committed =

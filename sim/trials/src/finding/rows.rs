@@ -64,9 +64,9 @@ impl Wording<'_> {
             let columns = change.columns();
             let row = change.got.iter().chain(&change.wanted).map(|it| self.telling(it, &columns, 5)).next();
             let own = Difference {
-                place: match change.place.0 {
-                    Source::Read => format!("the reply to {}", unmasked(&change.place.1)),
-                    _ => unmasked(&change.place.1),
+                place: match change.source() {
+                    Source::Read => format!("the reply to {}", unmasked(&change.location.to_string())),
+                    _ => unmasked(&change.location.to_string()),
                 },
                 row: row.unwrap_or_default(),
                 ..Difference::default()
@@ -94,7 +94,7 @@ impl Wording<'_> {
                 .map(cell)
                 .collect()
         };
-        let (shown, stored): (Vec<_>, Vec<_>) = changes.iter().partition(|it| it.place.0.is_shown());
+        let (shown, stored): (Vec<_>, Vec<_>) = changes.iter().partition(|it| it.source().is_shown());
         let section = |all: Vec<&Change>| {
             let rest = (all.len() > MOST_CHANGES).then(|| format!("… and {} more", all.len() - MOST_CHANGES));
             let rest = rest.map(|row| Difference { row, ..Difference::default() });

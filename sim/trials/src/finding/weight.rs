@@ -3,7 +3,6 @@
 use super::{Wording, unmasked, updated_columns};
 use crate::judge::{Alarm, Flaw, NEVER_FINISHED};
 use crate::observation::Observation;
-use crate::player::CALLS;
 use crate::rehearsal::{Effect, Rehearsal, Touch, bare};
 use crate::scene::Fault;
 use crate::state::{Change, REPEATED, Source};
@@ -32,12 +31,7 @@ const OF_A_DEPLOY: [&str; 2] = [
 impl Change {
     /// The machine and the shape of the calls that it counts.
     pub(super) fn call(&self) -> Option<&str> {
-        self.place.1.strip_prefix(CALLS).filter(|_| self.place.0 != Source::Read)
-    }
-
-    /// Whether it is in a list inside a row.
-    pub(super) fn is_nested(&self) -> bool {
-        self.place.1.ends_with("[]")
+        self.location.table.calls()
     }
 
     fn is_masked(&self, column: &str) -> bool {
@@ -58,7 +52,7 @@ fn values(change: &Change) -> BTreeSet<&String> {
 
 /// Two rows in the place of one may each have a part of its values, and then such a value is the `lead`.
 fn has_a_further_row(changes: &[Change], lead: Option<&Change>) -> bool {
-    changes.iter().any(|it| it.wanted.is_none() && lead.is_some_and(|lead| lead.place == it.place))
+    changes.iter().any(|it| it.wanted.is_none() && lead.is_some_and(|lead| lead.location == it.location))
 }
 
 impl Rehearsal {
@@ -95,7 +89,7 @@ impl Wording<'_> {
     /// what they see. Among equals, the table that is written first.
     pub(super) fn by_weight<'c>(&self, changes: &'c [Change], seen: &Observation) -> Vec<&'c Change> {
         let rehearsal = &self.setting.rehearsal;
-        let shown = Vec::from_iter(changes.iter().filter(|it| it.place.0 == Source::Read));
+        let shown = Vec::from_iter(changes.iter().filter(|it| it.source() == Source::Read));
         let is_behind = |change: &Change, own: &Change| {
             let read = rehearsal.read_of(own).into_iter().flat_map(|it| &rehearsal.parts[it].own);
             let value =
@@ -105,7 +99,7 @@ impl Wording<'_> {
             is_alike || read.flat_map(|it| &it.statement.reads).any(|it| Some(bare(it)) == change.table())
         };
         let key = |change: &Change| {
-            let class = match (change.place.0, change.table()) {
+            let class = match (change.source(), change.table()) {
                 (Source::Promise, _) => 0,
                 _ if change.call().is_some() => 1 + 2 * u8::from(change.got.is_none()),
                 (_, Some(table)) if rehearsal.is_beside_the_point(table) => 6,
@@ -123,7 +117,7 @@ impl Wording<'_> {
             let is_hidden = !shown.iter().any(|it| is_behind(change, it));
             let is_unseen =
                 change.is_a_row() && !shown.iter().any(|it| !values(it).is_disjoint(&values(change)));
-            (class, change.is_nested(), is_hidden, is_unseen, written.unwrap_or(usize::MAX), depth)
+            (class, change.location.is_a_list(), is_hidden, is_unseen, written.unwrap_or(usize::MAX), depth)
         };
         let mut all = Vec::from_iter(changes);
         all.sort_by_cached_key(|it| key(it));
@@ -134,7 +128,7 @@ impl Wording<'_> {
     pub(super) fn only_log<'c>(&self, changes: &[&'c Change]) -> Option<&'c Change> {
         let rehearsal = &self.setting.rehearsal;
         let counts = |it: &&&Change| {
-            it.place.0 != Source::Read && it.table().is_none_or(|it| !rehearsal.is_beside_the_point(it))
+            it.source() != Source::Read && it.table().is_none_or(|it| !rehearsal.is_beside_the_point(it))
         };
         let mut stored = changes.iter().filter(counts).peekable();
         let first = **stored.peek()?;
@@ -149,11 +143,16 @@ impl Wording<'_> {
         unmasked(&match (lead.call(), lead.table()) {
             (Some(call), _) => format!("{how} calls to {call}"),
             (_, Some(table)) if is_minor => format!("the log {table}"),
-            (_, Some(table)) if lead.is_a_row() && !lead.is_nested() => format!("{how} rows in {table}"),
+            (_, Some(table)) if lead.is_a_row() && !lead.location.is_a_list() => {
+                format!("{how} rows in {table}")
+            }
             (_, Some(table)) => {
                 let column = lead.column().map(|it| it.split(['.', '[']).next().unwrap_or(it).to_owned());
                 let list = updated_columns(lead).pop().and_then(|it| Some(it.rsplit_once(' ')?.1.to_owned()));
-                format!("{table}.{}", column.filter(|_| !lead.is_nested()).or(list).unwrap_or_default())
+                format!(
+                    "{table}.{}",
+                    column.filter(|_| !lead.location.is_a_list()).or(list).unwrap_or_default()
+                )
             }
             _ if alarm.scene.is_a_power_loss() => "what a power loss takes".to_owned(),
             _ => format!("what the reads show after {step}"),

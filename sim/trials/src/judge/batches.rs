@@ -179,7 +179,7 @@ impl Judge<'_> {
             return Ok(None);
         };
         let apart = self.reference(&calls, depth)?;
-        let source = |it: &Change| it.place.0.is_shown() || depth <= Depth::Stored;
+        let source = |it: &Change| it.source().is_shown() || depth <= Depth::Stored;
         if !apart.answers.iter().all(|it| it.status.is_some_and(|it| it < 400))
             || !self.damage(apart, (&whole, depth), &source)?.changes.is_empty()
         {
@@ -193,7 +193,8 @@ impl Judge<'_> {
                 .changes
                 .is_empty();
         let are_unlike = goes_on
-            || self.places_changed(None, &calls[0])? != self.places_changed(None, &calls[calls.len() - 1])?;
+            || self.locations_changed(None, &calls[0])?
+                != self.locations_changed(None, &calls[calls.len() - 1])?;
         Ok(are_unlike.then_some(calls))
     }
 }

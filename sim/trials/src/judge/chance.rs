@@ -9,7 +9,7 @@ use super::references::Lesson;
 use super::{Alarm, Asked, Damage, Flaw, Judge, NEVER_FINISHED, Seen, is_shown, is_stored, overlaps};
 use crate::rehearsal::Rehearsal;
 use crate::scene::{Depth, Order, Scene, Variation};
-use crate::state::{Change, Source};
+use crate::state::{Change, Table};
 use seedstorm_protocols::pattern::has_digit;
 use seedstorm_protocols::trace::Act;
 
@@ -26,13 +26,10 @@ fn are_numbers(values: [&str; 2]) -> bool {
 }
 
 impl Rehearsal {
-    /// The read whose reply a change is in. Its place begins with the name of that read.
+    /// The read whose reply a change is in.
     pub(crate) fn read_of(&self, change: &Change) -> Option<usize> {
-        let (source, place) = &change.place;
-        let is_its = |step: &usize| {
-            place.strip_prefix(self.name(*step)).is_some_and(|it| it.is_empty() || it.starts_with(' '))
-        };
-        self.reads().filter(is_its).filter(|_| *source == Source::Read).max_by_key(|it| self.name(*it).len())
+        let Table::Read { step, .. } = &change.location.table else { return None };
+        self.reads().filter(|read| self.name(*read) == step).last()
     }
 }
 
@@ -135,7 +132,7 @@ impl Judge<'_> {
             let value = |change: &'_ Change, column: &String| {
                 change.got.as_ref().and_then(|row| row.get(column).cloned())
             };
-            it.place == own.place
+            it.location == own.location
                 && it
                     .columns()
                     .intersection(&own.columns())
@@ -229,7 +226,7 @@ impl Judge<'_> {
                 && [&*damage, left].iter().all(|side| {
                     side.changes
                         .iter()
-                        .any(|own| own.place == it.place && own.columns().is_superset(&it.columns()))
+                        .any(|own| own.location == it.location && own.columns().is_superset(&it.columns()))
                 })
         };
         let since = Vec::from_iter(self.difference(again, seen, Depth::Shown)?.into_iter().filter(is_shown));

@@ -5,7 +5,7 @@ use super::{Asked, Damage, Judge, Seen, allowed};
 use crate::rehearsal::bare;
 use crate::scene::{Depth, Order, Scene};
 use crate::setting::Setting;
-use crate::state::{Change, Source};
+use crate::state::{Change, Location, Source};
 use crate::subjects::fingerprint;
 use seedstorm_protocols::trace::Account;
 use serde::Serialize;
@@ -27,7 +27,7 @@ pub struct Divergence {
 #[derive(PartialEq, Eq, PartialOrd, Ord, Serialize)]
 enum Outline<'a> {
     /// Its table, the columns that differ, and whether each of the two states has the row.
-    Data(&'a str, BTreeSet<&'a String>, [bool; 2]),
+    Data(&'a Location, BTreeSet<&'a String>, [bool; 2]),
     /// The names of files differ from step to step, so only this counts: whether the reference run has it.
     File(bool),
     /// It is in a cache, or in keys that no read was heard to ask for, as those of a queue are.
@@ -116,9 +116,7 @@ impl Setting {
             |account: &&Account| account.login.protocol.store().is_some_and(|store| store.has_keys);
         let mut key_stores = rehearsal.stores.accounts.iter().filter(has_keys);
         let is_in_keys =
-            change.place.1.split_once(": ").is_some_and(|(machine, _)| {
-                key_stores.any(|account| self.machines[account.machine] == machine)
-            });
+            key_stores.any(|account| change.location.store() == Some(&self.machines[account.machine]));
         let mut statements = rehearsal.reads().flat_map(|read| &rehearsal.parts[read].own);
         let is_read = statements.any(|event| {
             rehearsal.is_news(event)
@@ -127,12 +125,12 @@ impl Setting {
         let has_tables = rehearsal.stores.accounts.iter().any(|account| !has_keys(&account))
             || !rehearsal.stores.sqlite.is_empty();
         let is_a_cache = rehearsal.caches.iter().any(|cache| self.is_in(cache, change));
-        if change.place.0 == Source::Files {
+        if change.source() == Source::Files {
             Outline::File(change.wanted.is_some())
         } else if is_a_cache || is_in_keys && has_tables && !is_read {
             Outline::Keys
         } else {
-            Outline::Data(&change.place.1, change.columns(), [change.got.is_some(), change.wanted.is_some()])
+            Outline::Data(&change.location, change.columns(), [change.got.is_some(), change.wanted.is_some()])
         }
     }
 

@@ -40,7 +40,7 @@ impl Judge<'_> {
         let restarted = |salt| self.see(&usual.varied(Variation::RestartedBefore(salt)));
         let drawn = self.difference(restarted(1)?, restarted(2)?, Depth::Shown)?;
         changes.retain(|change| {
-            let own = drawn.iter().filter(|it| it.place == change.place);
+            let own = drawn.iter().filter(|it| it.location == change.location);
             !change.columns().is_subset(&own.flat_map(Change::columns).collect())
         });
         Ok(changes)
@@ -57,7 +57,7 @@ impl Judge<'_> {
                     .all(|row| row.get(*column).is_some_and(|it| is_small(it)))
             };
             for column in drawn.columns().into_iter().filter(is_small) {
-                self.learn(Depth::Shown, Lesson::Drawn(drawn.place.clone(), column.clone()));
+                self.learn(Depth::Shown, Lesson::Drawn(drawn.location.clone(), column.clone()));
             }
         }
         Ok(())
@@ -87,7 +87,7 @@ impl Judge<'_> {
         let idle = self.reference(&[], Depth::Shown)?;
         let effect = |order: &[Request]| {
             let all = self.difference(self.reference(order, Depth::Shown)?, idle, Depth::Shown)?;
-            Ok(all.into_iter().filter(|it| it.place == change.place))
+            Ok(all.into_iter().filter(|it| it.location == change.location))
         };
         let number = |row: &Option<Row>| row.as_ref()?.get(column)?.trim_matches('"').parse::<f64>().ok();
         // The two requests may cancel each other out.

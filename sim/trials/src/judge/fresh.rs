@@ -68,7 +68,7 @@ impl Judge<'_> {
     /// The request with values of its own. `None` if it needs none to take effect twice, or if none help.
     pub(crate) fn fresh(&self, request: &Request) -> Asked<Option<Request>> {
         let (first, again) =
-            (self.places_changed(None, request)?, self.places_changed(Some(request), request)?);
+            (self.locations_changed(None, request)?, self.locations_changed(Some(request), request)?);
         if again.is_superset(&first) || !request.replacements.is_empty() || request.body.is_some() {
             return Ok(None);
         }
@@ -77,7 +77,7 @@ impl Judge<'_> {
             let fresh = Request { replacements, ..request.clone() };
             let is_accepted =
                 self.reference(&[request.clone(), fresh.clone()], self.memory.depth)?.answers[1].is_success;
-            let changed = self.places_changed(Some(request), &fresh)?;
+            let changed = self.locations_changed(Some(request), &fresh)?;
             if is_accepted && changed.is_subset(&first) && changed.len() > again.len() {
                 return Ok(Some(fresh));
             }

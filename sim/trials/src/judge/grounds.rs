@@ -11,7 +11,7 @@ use std::collections::BTreeSet;
 impl Damage {
     /// The log that has rows too many, if that is all of the stored damage.
     fn log(&self, rehearsal: &Rehearsal) -> Option<&str> {
-        let mut stored = self.changes.iter().filter(|it| it.place.0 != Source::Read);
+        let mut stored = self.changes.iter().filter(|it| it.source() != Source::Read);
         let log = stored.clone().find_map(Change::table).filter(|it| rehearsal.is_a_log(it))?;
         stored.all(|it| it.wanted.is_none() && it.table() == Some(log)).then_some(log)
     }
@@ -46,9 +46,9 @@ impl Judge<'_> {
         let rehearsal = self.rehearsal();
         let mut read =
             rehearsal.reads().flat_map(|it| &rehearsal.parts[it].own).flat_map(|it| &it.statement.reads);
-        // A list inside a row has a place of its own.
-        let has_a_row =
-            |log| damage.changes.iter().any(|it| it.place.1.rsplit(": ").next().map(bare) == Some(log));
+        let has_a_row = |log| {
+            damage.changes.iter().any(|change| change.table() == Some(log) && !change.location.is_a_list())
+        };
         damage.log(rehearsal).is_some_and(|log| has_a_row(log) && read.any(|it| bare(it) == log))
             && damage.changes.iter().all(is_stored)
     }

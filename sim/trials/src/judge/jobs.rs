@@ -42,13 +42,14 @@ struct Course {
 
 impl Course {
     fn added(&self, change: &Change) -> impl Iterator<Item = &Change> {
-        self.usual.iter().filter(move |it| it.place == change.place && it.wanted.is_none())
+        self.usual.iter().filter(move |it| it.location == change.location && it.wanted.is_none())
     }
 
     /// Whether a column has a word that the application has come up with after the fault.
     fn has_a_new_word(&self, change: &Change, column: &String) -> bool {
         let is_new_to = |others: &Vec<Change>| {
-            let mut own = others.iter().filter(|it| (&it.place, &it.got) == (&change.place, &change.got));
+            let mut own =
+                others.iter().filter(|it| (&it.location, &it.got) == (&change.location, &change.got));
             own.any(|it| it.wanted.is_none() || it.columns().contains(column))
         };
         let [got, wanted] = values(change, column);
@@ -129,7 +130,7 @@ impl<'a> Judge<'a> {
         } else if self.is_in_the_gap_of_its_queue(&scene, &damage)? {
             return Ok(Some(Alarm { scene, flaw: Flaw::GapInTheQueue, damage }));
         } else if self.has_lost_only_a_call(&scene, &seen)
-            && damage.changes.iter().all(|it| it.place.0 != Source::Promise && it.wanted.is_some())
+            && damage.changes.iter().all(|it| it.source() != Source::Promise && it.wanted.is_some())
         {
             return Ok(Some(Alarm { scene, flaw: Flaw::BestEffort, damage }));
         }
@@ -179,7 +180,7 @@ impl<'a> Judge<'a> {
         Ok(damage.iter().all(|it| it.wanted.is_some())
             && since
                 .iter()
-                .any(|now| damage.iter().any(|own| now.place == own.place && has_a_third(now, own))))
+                .any(|now| damage.iter().any(|own| now.location == own.location && has_a_third(now, own))))
     }
 
     /// Whether a worker was hit between taking a job and noting that at the queue's server, as Celery does on Redis. Such a
@@ -279,10 +280,10 @@ impl<'a> Judge<'a> {
                 let numbers = own.map(|it| it.and_then(|it| it.parse::<u64>().ok()));
                 let counts = matches!(numbers, [Some(got), Some(usual @ ..=1)] if (usual + 1..=usual + MOST_RETRIES).contains(&got));
                 if is_a_remark || counts && has_a_record && is_its_own {
-                    self.learn(Depth::Shown, Lesson::Retried(change.place.clone(), column.clone()));
+                    self.learn(Depth::Shown, Lesson::Retried(change.location.clone(), column.clone()));
                     self.memory.omissions.insert(format!(
                         "`{}` is unchecked in {} {column}, which seems to tell of the attempts of its job",
-                        part.name, change.place.1
+                        part.name, change.location
                     ));
                 }
                 has_a_trace |= is_a_remark;
@@ -291,7 +292,7 @@ impl<'a> Judge<'a> {
                 has_a_trace = true;
                 self.memory.omissions.insert(format!(
                     "`{}` is unchecked in a new row of {}, which seems to tell of a fault in its job",
-                    part.name, change.place.1
+                    part.name, change.location
                 ));
             }
         }
@@ -314,11 +315,11 @@ impl<'a> Judge<'a> {
                 .map(|it| self.setting.machines[it.machine()].as_str()),
         );
         let is_work = |it: &Change| {
-            let is_in_keys = it.place.1.split_once(": ").is_some_and(|it| keys.contains(it.0));
+            let is_in_keys = it.location.store().is_some_and(|machine| keys.contains(machine));
             is_stored(it)
                 && !is_in_keys
                 && it.is_a_row()
-                && usual.iter().any(|own| own.place == it.place && own.wanted.is_none())
+                && usual.iter().any(|own| own.location == it.location && own.wanted.is_none())
         };
         if self.nearest(seen, (orders, Depth::Shown), &is_work)?.changes.is_empty() {
             return Ok(None);

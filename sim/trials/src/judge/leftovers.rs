@@ -13,8 +13,7 @@ const FEW_READS: usize = 3;
 impl Setting {
     /// Whether a change is in this table, or in keys of this pattern.
     pub(super) fn is_in(&self, asset: &Asset, change: &Change) -> bool {
-        let table = format!("{}: {}", self.machines[asset.machine()], asset.name());
-        change.place.1.strip_prefix(&table).is_some_and(|rest| rest.is_empty() || rest.starts_with(' '))
+        change.location.table.on_a_machine() == Some((&self.machines[asset.machine()], asset.name()))
     }
 }
 

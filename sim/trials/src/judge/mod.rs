@@ -43,7 +43,7 @@ use crate::observation::Observation;
 use crate::rehearsal::Rehearsal;
 use crate::scene::{Depth, Fault, Order, Scene, Variation};
 use crate::setting::Setting;
-use crate::state::{Change, Place, Source};
+use crate::state::{Change, Location, Source};
 use references::Lesson;
 use std::collections::BTreeSet;
 
@@ -149,7 +149,7 @@ pub(crate) struct Memory {
     /// Many aims end in the same way.
     judged: BTreeSet<(Vec<Order>, Vec<Change>)>,
     /// Differences that no read has shown: from which order of steps, where, in which columns, and whether the row is there.
-    hidden: BTreeSet<(Vec<usize>, Place, Vec<String>, bool)>,
+    hidden: BTreeSet<(Vec<usize>, Location, Vec<String>, bool)>,
     /// An earlier run has seen that the damage of the next scene repeats and lasts.
     pub(crate) is_confirmed: bool,
     /// See [`crate::TrialSpec::is_scouting`].
@@ -171,16 +171,16 @@ pub(crate) struct Judge<'a> {
 }
 
 fn is_shown(change: &Change) -> bool {
-    change.place.0.is_shown()
+    change.source().is_shown()
 }
 
 fn is_stored(change: &Change) -> bool {
-    change.place.0 == Source::Store
+    change.source() == Source::Store
 }
 
 fn overlaps(one: &Change, other: &Change) -> bool {
     let [own, others] = [one, other].map(Change::columns);
-    one.place == other.place && (own.is_empty() || others.is_empty() || !own.is_disjoint(&others))
+    one.location == other.location && (own.is_empty() || others.is_empty() || !own.is_disjoint(&others))
 }
 
 /// Every order of the requests that has all but those which are `in_doubt`, the likeliest first.
@@ -226,14 +226,14 @@ impl<'a> Judge<'a> {
         if damage.changes.is_empty() && !has_timed_out {
             return Ok(None);
         } else if self.rests_on_an_unlink(&seen)
-            && damage.changes.iter().all(|it| it.place.0 != Source::Files)
+            && damage.changes.iter().all(|it| it.source() != Source::Files)
         {
             return Ok(Some(Alarm { scene: first, flaw: Flaw::UnsyncedCommit, damage }));
         }
         let marks = |it: &Change| {
             (
                 Vec::from_iter(damage.order.iter().map(|it| it.step)),
-                it.place.clone(),
+                it.location.clone(),
                 it.columns().into_iter().cloned().collect(),
                 it.got.is_some(),
             )

@@ -3,7 +3,7 @@
 use super::{Asked, Judge, Stop};
 use crate::observation::Observation;
 use crate::scene::{Depth, Order, Request, Scene, Variation};
-use crate::state::{Change, Masks, Place};
+use crate::state::{Change, Location, Masks, Table};
 use seedstorm_protocols::pattern::has_digit;
 use std::cell::RefCell;
 use std::collections::BTreeMap;
@@ -38,9 +38,9 @@ pub(super) enum Lesson {
     /// A run whose reads were repeated.
     Rereading(usize),
     /// A column of small random numbers.
-    Drawn(Place, String),
+    Drawn(Location, String),
     /// A column that only tells how a job has gone.
-    Retried(Place, String),
+    Retried(Location, String),
 }
 
 /// An observation with its place.
@@ -79,8 +79,8 @@ pub(crate) struct Damage {
     pub(crate) changes: Vec<Change>,
     /// The same for each order that was allowed.
     pub(crate) from_each: Vec<(Order, Vec<Change>)>,
-    /// The files that are shorter than after `order`, by the names of their tables. Only confirmed damage has them.
-    pub(crate) short_files: Vec<String>,
+    /// The files that are shorter than after `order`. Only confirmed damage has them.
+    pub(crate) short_files: Vec<Table>,
 }
 
 /// Which changes count.

@@ -38,7 +38,7 @@ impl Judge<'_> {
         let (again, mut orders) =
             (Vec::from_iter(in_doubt.iter().map(|it| scene.requests[*it].clone())), allowed(scene, &[]));
         // A request that was in doubt may have been done before its retry, and so may any call of a batch.
-        if !shown.changes.iter().any(|it| it.place.0 == Source::Promise) {
+        if !shown.changes.iter().any(|it| it.source() == Source::Promise) {
             let is_of_calls = |order: &&Order| order.iter().any(|it| !scene.requests.contains(it));
             let done = Vec::from_iter(orders.iter().chain(first.iter().filter(is_of_calls)).cloned());
             orders.extend(done.into_iter().map(|order| [order, again.clone()].concat()));
@@ -81,7 +81,7 @@ impl Judge<'_> {
             return alarm(Flaw::Gap, left);
         }
         // The list has the attempt that has failed, too.
-        let is_one_more = |it: &Change| it.wanted.is_none() && it.place.0 != Source::Promise;
+        let is_one_more = |it: &Change| it.wanted.is_none() && it.source() != Source::Promise;
         if self.has_lost_only_a_call(scene, &*self.see(scene)?)
             && after.retries.iter().all(|it| it.is_success)
             && left.changes.iter().all(is_one_more)
@@ -144,9 +144,9 @@ impl Judge<'_> {
                 .read_of(change)
                 .is_some_and(|it| !idle.state.has_read(self.rehearsal().name(it)));
             is_unread
-                || added
-                    .iter()
-                    .any(|it| it.place == change.place && it.wanted.is_none() && it.got == change.wanted)
+                || added.iter().any(|it| {
+                    it.location == change.location && it.wanted.is_none() && it.got == change.wanted
+                })
         };
         Ok(left.changes.iter().all(|it| is_in_a_new_row(it) && it.is_only_in(is_another)))
     }
@@ -254,7 +254,8 @@ impl Judge<'_> {
         // To forget the whole step is no repair, and neither is to show it no more.
         let stores = &self.rehearsal().stores;
         let is_unrepaired = is_still_stored || stores.accounts.is_empty() && stores.sqlite.is_empty();
-        let is_there = |it: &Change| is_shown(it) && damage.changes.iter().any(|own| own.place == it.place);
+        let is_there =
+            |it: &Change| is_shown(it) && damage.changes.iter().any(|own| own.location == it.location);
         let (nothing, done) = ([Vec::new()], self.reference(&damage.order, Depth::Shown)?);
         Ok(is_unrepaired
             && !self.nearest(done, (&nothing, Depth::Shown), &is_there)?.changes.is_empty()

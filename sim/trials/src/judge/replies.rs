@@ -4,7 +4,7 @@
 use super::{Asked, Judge};
 use crate::observation::{Answer, Observation};
 use crate::scene::{Depth, Request, Scene, Variation};
-use crate::state::{Place, Source};
+use crate::state::{Location, Source};
 use std::collections::BTreeSet;
 
 fn values<'c>(answer: &'c Answer, column: &str) -> Vec<&'c String> {
@@ -49,8 +49,8 @@ impl Judge<'_> {
             let second = self.reference(&[first.clone(), request.clone()], alone.depth)?.answers[1].clone();
             if second.is_success
                 && self
-                    .places_changed(Some(first), request)?
-                    .is_superset(&self.places_changed(None, request)?)
+                    .locations_changed(Some(first), request)?
+                    .is_superset(&self.locations_changed(None, request)?)
             {
                 let is_data = |(column, _): &(String, String)| {
                     !values(usual, column).is_empty() && values(usual, column) != values(&second, column)
@@ -80,11 +80,11 @@ impl Judge<'_> {
     }
 
     /// What a request changes, alone or after another: in the stores, or else in the reads.
-    pub(crate) fn places_changed(
+    pub(crate) fn locations_changed(
         &self,
         first: Option<&Request>,
         request: &Request,
-    ) -> Asked<BTreeSet<Place>> {
+    ) -> Asked<BTreeSet<Location>> {
         let (depth, order) = (self.memory.depth, Vec::from_iter(first.into_iter().chain([request]).cloned()));
         let after = self.reference(&order, depth)?;
         let changes = match first {
@@ -94,6 +94,6 @@ impl Judge<'_> {
             _ => self.difference(after, self.reference(&order[..order.len() - 1], depth)?, depth)?,
         };
         let source = if self.rehearsal().is_all_stored(request.step) { Source::Store } else { Source::Read };
-        Ok(changes.into_iter().map(|it| it.place).filter(|it| it.0 == source).collect())
+        Ok(changes.into_iter().map(|it| it.location).filter(|place| place.source() == source).collect())
     }
 }

@@ -63,8 +63,9 @@ impl<'a> Judge<'a> {
         let own = self.setting.own();
         let fresh = self.fresh(&own)?.unwrap_or(own.clone());
         // A repetition may be refused, or get the first answer without any work.
-        let works_again =
-            || Ok(self.places_changed(Some(&own), &fresh)?.is_superset(&self.places_changed(None, &own)?));
+        let works_again = || {
+            Ok(self.locations_changed(Some(&own), &fresh)?.is_superset(&self.locations_changed(None, &own)?))
+        };
         let reloads = !self.rehearsal().forms_of(own.step).is_empty() && !works_again()?;
         Ok(Request { reloads, ..fresh })
     }

@@ -32,7 +32,7 @@ impl Judge<'_> {
             );
             self.memory.omissions.insert(format!(
                 "`{name}` is unchecked in {} {}, which may depend on the replica that starts first",
-                change.place.1,
+                change.location,
                 columns.join(", ")
             ));
         }

@@ -6,7 +6,7 @@ use crate::judge::{Asked, Judge};
 use crate::rehearsal::Touch;
 use crate::scene::{Order, Request};
 use crate::setting::Prelude;
-use crate::state::{Place, another};
+use crate::state::{Location, Table, another};
 use seedstorm_load::walk::fields;
 use seedstorm_template::secrets::is_secret;
 use std::collections::BTreeSet;
@@ -89,10 +89,11 @@ fn prelude(judge: &mut Judge<'_>) -> Asked<Option<Prelude>> {
     let (rehearsal, own) = (judge.rehearsal(), judge.setting.own());
     // The lists inside a row have places of their own, and the first request may be the only one to make the row.
     let tables = |first| {
-        let table = |(_, place): Place| {
-            place.split_once(": ").map_or(place.clone(), |it| it.1.split(' ').take(1).collect())
+        let table = |place: Location| match place.table {
+            Table::Stored { name, .. } => name,
+            _ => place.to_string(),
         };
-        Ok(BTreeSet::from_iter(judge.places_changed(first, &own)?.into_iter().map(table)))
+        Ok(BTreeSet::from_iter(judge.locations_changed(first, &own)?.into_iter().map(table)))
     };
     let undone = &tables(None)? - &tables(Some(&own))?;
     let gets_rows = |table: &String| {

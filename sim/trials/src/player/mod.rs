@@ -17,8 +17,8 @@ mod strain;
 pub(crate) mod user;
 
 pub(crate) use jobs::{A_MINUTE, AN_HOUR, leap};
-pub(crate) use reads::{MOST_READS, name_of_a_read};
-pub(crate) use stored::{CALLS, covers, effect_of, is_promised};
+pub(crate) use reads::MOST_READS;
+pub(crate) use stored::{covers, effect_of, is_promised};
 pub(crate) use strain::{AFTERMATH, RECOVERY, WARM};
 
 use crate::lab::{Asset, Lab};

@@ -5,7 +5,7 @@ use super::user::{ask, insist, is_unserved};
 use crate::lab::Lab;
 use crate::observation::{Answer, Observation};
 use crate::scene::{Fault, Request, Scene, Variation};
-use crate::state::{STATUS, Source, State, of_body};
+use crate::state::{STATUS, State, Table, of_body};
 use rt::time::Instant;
 use seedstorm_load::walk::{Reply, Walk};
 use seedstorm_template::secrets::MASK;
@@ -21,11 +21,6 @@ const LONGEST_REFUSAL: usize = 2000;
 /// A read that shows one of two things at random agrees with itself so often once in 8,000 times.
 const REREADS: usize = 14;
 
-/// What a state calls the replies to a step.
-pub(crate) fn name_of_a_read(step: &str, is_second: bool) -> String {
-    format!("{step}{}", if is_second { " (second user)" } else { "" })
-}
-
 /// What the rounds of one scene share.
 struct Reading {
     deadline: Instant,
@@ -33,10 +28,10 @@ struct Reading {
     given: Vec<usize>,
 }
 
-fn add(state: &mut State, name: &str, reply: &Reply) {
+fn add(state: &mut State, read: Table, reply: &Reply) {
     // Errors have traces and ids of their own.
     let body = reply.status.is_some_and(|status| status < 300).then(|| of_body(&reply.body));
-    state.add(Source::Read, name, [json!({ STATUS: reply.status, "": body }).to_string()]);
+    state.add(read, [json!({ STATUS: reply.status, "": body }).to_string()]);
 }
 
 impl<L: Lab> Player<'_, L> {
@@ -182,8 +177,11 @@ impl<L: Lab> Player<'_, L> {
                 let mut may_log_in = logins > 0;
                 while let Some(reply) = insist(lab, &request, &mut sender, reading.deadline).await {
                     let (mut state, is_unserved) = (State::default(), is_unserved(&reply));
-                    let name = name_of_a_read(self.rehearsal.name(number), self.is_second);
-                    add(&mut state, &name, &reply);
+                    let read = Table::Read {
+                        step: self.rehearsal.name(number).to_owned(),
+                        is_second: self.is_second,
+                    };
+                    add(&mut state, read.clone(), &reply);
                     let is_short = reply.body.len() < LONGEST_REFUSAL;
                     let answer = (reply.failure.is_some()
                         || reply.location.is_some()
@@ -202,7 +200,7 @@ impl<L: Lab> Player<'_, L> {
                         continue;
                     }
                     seen.state.absorb(state);
-                    *seen.turned_away.entry(name).or_default() |= is_turned_away;
+                    *seen.turned_away.entry(read.to_string()).or_default() |= is_turned_away;
                     seen.unserved.extend(answer.filter(|_| is_unserved).map(|it| (number, it)));
                     break;
                 }

@@ -2,15 +2,13 @@
 
 use super::Player;
 use crate::lab::{Asset, Lab};
-use crate::state::{Source, State};
+use crate::state::{State, Table};
 use seedstorm_protocols::pattern::without_numbers;
 use seedstorm_protocols::sqlite;
 use seedstorm_protocols::trace::{Event, Peer};
 use serde_json::json;
 use std::collections::BTreeSet;
 
-/// With this begins the name of a table that counts the calls to an external machine.
-pub(crate) const CALLS: &str = "calls to ";
 /// The contents of so many files are compared, and the names of all.
 const MOST_CONTENTS: usize = 64;
 /// A hash is cut short, so that it does not look like a time or a token.
@@ -38,9 +36,9 @@ impl<L: Lab> Player<'_, L> {
         for dumped in lab.dump().await {
             let machine = &lab.machines()[dumped.machine];
             match dumped.tables {
-                Ok(tables) => tables
-                    .into_iter()
-                    .for_each(|(name, rows)| state.add(Source::Store, &format!("{machine}: {name}"), rows)),
+                Ok(tables) => {
+                    tables.into_iter().for_each(|(name, rows)| state.add(Table::stored(machine, &name), rows))
+                }
                 Err(error) => state.add_unreadable(machine, &error),
             }
         }
@@ -51,12 +49,12 @@ impl<L: Lab> Player<'_, L> {
         {
             let Some(effect) = effect_of(&event, lab.machines()) else { continue };
             if event.idempotency_key.clone().is_none_or(|key| keys.insert((key, effect.clone()))) {
-                let source = match is_promised(&event, &self.setting.promises, lab.machines()) {
-                    true => Source::Promise,
-                    false if event.idempotency_key.is_some() => Source::RepeatableCalls,
-                    false => Source::Store,
+                let table = match is_promised(&event, &self.setting.promises, lab.machines()) {
+                    true => Table::PromisedCalls(effect),
+                    false if event.idempotency_key.is_some() => Table::RepeatableCalls(effect),
+                    false => Table::Calls(effect),
                 };
-                state.add(source, &format!("{CALLS}{effect}"), ["{}".to_owned()]);
+                state.add(table, ["{}".to_owned()]);
             }
         }
         state
@@ -84,10 +82,10 @@ impl<L: Lab> Player<'_, L> {
                 );
                 if let Some((length, hash)) = content {
                     let row = json!({ "length": length, "hash": hash % HASH_RANGE }).to_string();
-                    state.add(Source::Files, &format!("{host}: {path}"), [row]);
+                    state.add(Table::File { machine: host.clone(), path }, [row]);
                 }
             }
-            state.add(Source::Files, host, names);
+            state.add(Table::FileNames { machine: host.clone() }, names);
         }
     }
 }

@@ -1,11 +1,10 @@
 //! The columns that count their rows, as ids and order numbers do. A failed request may use up such a value, and two
 //! racing ones may get theirs in either order.
 
-use super::masks::Place;
-use super::{Source, State};
+use super::{Location, State, Table};
 use std::collections::{BTreeMap, BTreeSet};
 
-/// How many rows a place has, and the values of each column.
+/// How many rows a location has, and the values of each column.
 #[derive(Default)]
 struct Summary {
     rows: usize,
@@ -20,10 +19,10 @@ pub(crate) fn split(value: &str) -> Option<(&str, u64)> {
     Some((prefix, text[prefix.len()..end].parse().ok()?))
 }
 
-fn summaries(state: &State, table: (Source, &str)) -> BTreeMap<Place, Summary> {
-    let mut all = BTreeMap::<Place, Summary>::new();
-    for (place, row) in state.flat(table) {
-        let summary = all.entry(place).or_default();
+fn summaries(state: &State, table: &Table) -> BTreeMap<Location, Summary> {
+    let mut all = BTreeMap::<Location, Summary>::new();
+    for (location, row) in state.flat(table) {
+        let summary = all.entry(location).or_default();
         summary.rows += 1;
         row.into_iter()
             .for_each(|(column, value)| _ = summary.columns.entry(column).or_default().insert(value));
@@ -37,18 +36,18 @@ pub(super) fn find(
     states: [&State; 3],
     given: &[&str],
     is_plain: &dyn Fn(&str) -> bool,
-) -> Vec<(Place, String)> {
+) -> Vec<(Location, String)> {
     let (mut found, empty, none) = (Vec::new(), Summary::default(), BTreeSet::new());
-    for table in states[1].tables().filter(|it| states[0].rows(*it) != states[1].rows(*it)) {
+    for table in states[1].tables().filter(|it| states[0].rows(it) != states[1].rows(it)) {
         let all = states.map(|state| summaries(state, table));
-        for place in all[1].keys() {
-            let [before, once, twice] = all.each_ref().map(|it| it.get(place).unwrap_or(&empty));
+        for location in all[1].keys() {
+            let [before, once, twice] = all.each_ref().map(|it| it.get(location).unwrap_or(&empty));
             for column in once.columns.keys().filter(|_| once.rows > before.rows) {
                 let values = [before, once, twice].map(|it| it.columns.get(column).unwrap_or(&none));
                 if values[1].iter().all(|it| is_plain(it))
                     && counts(values, twice.rows > once.rows, given) == Some(true)
                 {
-                    found.push((place.clone(), column.clone()));
+                    found.push((location.clone(), column.clone()));
                 }
             }
         }

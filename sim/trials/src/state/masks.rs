@@ -2,7 +2,7 @@
 
 use super::rows::{Row, flatten};
 use super::shapes::{is_a_date, is_a_token, steady};
-use super::{Source, State, counters};
+use super::{Location, Source, State, Table, counters};
 use crate::rehearsal::{Touch, bare};
 use seedstorm_protocols::pattern::MASK;
 use std::collections::{BTreeMap, BTreeSet};
@@ -18,9 +18,6 @@ pub(crate) fn is_empty_value(value: &str) -> bool {
     EMPTY.contains(&value)
 }
 
-/// A table, or a list inside its rows.
-pub(crate) type Place = (Source, String);
-
 /// How much of a column is masked.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 enum Mask {
@@ -34,7 +31,7 @@ enum Mask {
 /// A row that only one state has, or that differs.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) struct Change {
-    pub(crate) place: Place,
+    pub(crate) location: Location,
     pub(crate) got: Option<Row>,
     pub(crate) wanted: Option<Row>,
     /// It differs only in that a failed request has used up a number. Users see that, but it is no damage.
@@ -42,8 +39,8 @@ pub(crate) struct Change {
 }
 
 impl Change {
-    fn new(place: &Place, got: Option<Row>, wanted: Option<Row>) -> Self {
-        Change { place: place.clone(), got, wanted, is_a_gap: false }
+    fn new(location: &Location, got: Option<Row>, wanted: Option<Row>) -> Self {
+        Change { location: location.clone(), got, wanted, is_a_gap: false }
     }
 
     /// Whether both states have the row with the same columns, and `holds` for the two values of each that differs.
@@ -58,10 +55,13 @@ impl Change {
         self.is_only_in(|_| true)
     }
 
+    pub(crate) fn source(&self) -> Source {
+        self.location.source()
+    }
+
     /// That of a stored row, as statements name it.
     pub(crate) fn table(&self) -> Option<&str> {
-        let (_, rest) = self.place.1.split_once(": ").filter(|_| self.place.0 == Source::Store)?;
-        rest.split(' ').next().map(bare)
+        if let Table::Stored { name, .. } = &self.location.table { Some(bare(name)) } else { None }
     }
 
     /// Whether only one of the states has the row.
@@ -72,7 +72,7 @@ impl Change {
     /// Whether it is a row too many that is like the one which a step `usually` adds, but without its amount. Such a row
     /// marks the step as cancelled.
     pub(crate) fn is_a_tombstone_of(&self, usually: &Change) -> bool {
-        let rows = self.got.as_ref().zip(usually.got.as_ref()).filter(|_| self.place == usually.place);
+        let rows = self.got.as_ref().zip(usually.got.as_ref()).filter(|_| self.location == usually.location);
         let Some((own, usual)) = rows.filter(|_| self.wanted.is_none() && usually.wanted.is_none()) else {
             return false;
         };
@@ -89,8 +89,8 @@ impl Change {
 }
 
 /// As the report lists a column that is masked.
-fn column_name(table: &str, column: &str) -> String {
-    format!("{table} {column}").trim_end().to_owned()
+fn column_name(location: &Location, column: &str) -> String {
+    format!("{location} {column}").trim_end().to_owned()
 }
 
 fn differing<'r>(one: &'r Row, other: &'r Row) -> impl Iterator<Item = &'r String> {
@@ -128,10 +128,6 @@ pub(crate) fn touches(rows: [&[String]; 2]) -> BTreeSet<Touch> {
     }
 }
 
-pub(super) fn place((source, table): (Source, &str), list: &str) -> Place {
-    (source, format!("{table} {list}").trim_end().to_owned())
-}
-
 #[derive(Clone, Default)]
 pub(crate) struct Masks {
     now_s: f64,
@@ -141,10 +137,10 @@ pub(crate) struct Masks {
     /// What the file does not want compared.
     ignored: Vec<String>,
     /// The columns and values of the state before the step.
-    old: Rc<BTreeMap<Place, BTreeSet<(String, String)>>>,
-    columns: BTreeMap<Place, BTreeMap<String, Mask>>,
+    old: Rc<BTreeMap<Location, BTreeSet<(String, String)>>>,
+    columns: BTreeMap<Location, BTreeMap<String, Mask>>,
     /// Reference runs disagree on how many rows these have.
-    unchecked: BTreeSet<Place>,
+    unchecked: BTreeSet<Location>,
 }
 
 impl Masks {
@@ -153,7 +149,7 @@ impl Masks {
         before
             .tables()
             .flat_map(|table| before.flat(table))
-            .for_each(|(place, row)| old.entry(place).or_default().extend(row));
+            .for_each(|(location, row)| old.entry(location).or_default().extend(row));
         Masks { now_s: now_ms as f64 / 1e3, old: old.into(), ..Masks::default() }
     }
 
@@ -178,7 +174,7 @@ impl Masks {
             values.iter().any(|it| is_sent(it))
                 && values
                     .iter()
-                    .all(|it| is_sent(it) || !self.is_new(&change.place, &(column.clone(), (*it).clone())))
+                    .all(|it| is_sent(it) || !self.is_new(&change.location, &(column.clone(), (*it).clone())))
         };
         change.got.is_some() && change.wanted.is_some() && change.columns().into_iter().all(is_typed)
     }
@@ -194,7 +190,7 @@ impl Masks {
         change.columns().into_iter().all(|column| {
             let old = self
                 .old
-                .get(&change.place)
+                .get(&change.location)
                 .into_iter()
                 .flatten()
                 .filter(|it| is_an_old_row && it.0 == *column)
@@ -204,8 +200,8 @@ impl Masks {
         })
     }
 
-    pub(crate) fn leave_out(&mut self, place: &Place, column: &str) {
-        self.columns.entry(place.clone()).or_default().insert(column.to_owned(), Mask::Whole);
+    pub(crate) fn leave_out(&mut self, location: &Location, column: &str) {
+        self.columns.entry(location.clone()).or_default().insert(column.to_owned(), Mask::Whole);
     }
 
     pub(crate) fn ignore(&mut self, names: &[String]) {
@@ -213,40 +209,40 @@ impl Masks {
     }
 
     /// A name stands for all that is inside it.
-    fn is_ignored(&self, table: &str, column: &str) -> bool {
+    fn is_ignored(&self, location: &Location, column: &str) -> bool {
         let is_inside = |rest: &str| rest.is_empty() || rest.starts_with([' ', '.', '[']);
         // A report has `*` where the pattern of a key has `?`.
         let plain = |text: &str| text.replace('?', MASK);
         let fits = |name: &String| {
-            plain(&format!("{table} {column}")).strip_prefix(&plain(name)).is_some_and(is_inside)
+            plain(&format!("{location} {column}")).strip_prefix(&plain(name)).is_some_and(is_inside)
         };
         self.ignored.iter().any(fits)
     }
 
-    fn is_new(&self, place: &Place, cell: &(String, String)) -> bool {
-        !EMPTY.contains(&&*cell.1) && self.old.get(place).is_none_or(|old| !old.contains(cell))
+    fn is_new(&self, location: &Location, cell: &(String, String)) -> bool {
+        !EMPTY.contains(&&*cell.1) && self.old.get(location).is_none_or(|old| !old.contains(cell))
     }
 
-    fn masked(&self, place: &Place, row: Row) -> Row {
-        let masks = self.columns.get(place);
+    fn masked(&self, location: &Location, row: Row) -> Row {
+        let masks = self.columns.get(location);
         let mask = |cell: (String, String)| {
             let value =
                 match (masks.and_then(|masks| masks.get(&cell.0)), steady(&cell.1, self.now_s, &self.sent)) {
                     (Some(Mask::Whole), _) => return None,
-                    _ if self.is_ignored(&place.1, &cell.0) => return None,
-                    (Some(_), value) if value != cell.1 || self.is_new(place, &cell) => MASK.to_owned(),
+                    _ if self.is_ignored(location, &cell.0) => return None,
+                    (Some(_), value) if value != cell.1 || self.is_new(location, &cell) => MASK.to_owned(),
                     (None, value)
                         if self.are_times_free
                             && is_a_date(&value)
                             && !self.sent.contains(cell.1.trim_matches('"'))
-                            && self.is_new(place, &cell) =>
+                            && self.is_new(location, &cell) =>
                     {
                         MASK.to_owned()
                     }
                     // A token that should have been replaced is not like a new one.
                     (None, value)
                         if value != cell.1
-                            && !self.is_new(place, &cell)
+                            && !self.is_new(location, &cell)
                             && is_a_token(&cell.1, self.now_s) =>
                     {
                         cell.1
@@ -259,12 +255,12 @@ impl Masks {
     }
 
     /// The rows that only the one state has, and only the other.
-    fn unmatched(&self, states: [&State; 2]) -> BTreeMap<Place, [Vec<Row>; 2]> {
-        let mut all = BTreeMap::<Place, [Vec<Row>; 2]>::new();
+    fn unmatched(&self, states: [&State; 2]) -> BTreeMap<Location, [Vec<Row>; 2]> {
+        let mut all = BTreeMap::<Location, [Vec<Row>; 2]>::new();
         for table in BTreeSet::from_iter(states.iter().flat_map(|state| state.tables())) {
             let [one, other] = states.map(|state| state.rows(table));
             // A step that has failed has given no id, so a read that needs it could not be sent.
-            let is_unsent = table.0 == Source::Read && one.len() != other.len();
+            let is_unsent = table.source() == Source::Read && one.len() != other.len();
             if one == other || is_unsent || states.iter().any(|state| state.hides(table)) {
                 continue;
             }
@@ -272,12 +268,14 @@ impl Masks {
                 let flat = rows
                     .into_iter()
                     .flat_map(|row| flatten(row))
-                    .map(|(list, row)| (place(table, &list), row));
-                flat.filter(|(place, _)| !self.unchecked.contains(place) && !self.is_ignored(&place.1, ""))
-                    .map(|(place, row)| (self.masked(&place, row), place))
+                    .map(|(list, row)| (Location::new(table, list), row));
+                flat.filter(|(location, _)| {
+                    !self.unchecked.contains(location) && !self.is_ignored(location, "")
+                })
+                .map(|(location, row)| (self.masked(&location, row), location))
             });
             for (side, rows) in surplus(rows).into_iter().enumerate() {
-                rows.into_iter().for_each(|(row, place)| all.entry(place).or_default()[side].push(row));
+                rows.into_iter().for_each(|(row, location)| all.entry(location).or_default()[side].push(row));
             }
         }
         all
@@ -299,25 +297,25 @@ impl Masks {
         own.learn_wholly(states);
         own.columns
             .into_iter()
-            .for_each(|(place, columns)| self.columns.entry(place).or_default().extend(columns));
+            .for_each(|(location, columns)| self.columns.entry(location).or_default().extend(columns));
     }
 
     /// From the states before a request, after it, and after a second one like it. What is noise stays noise.
     pub(crate) fn learn_counters(&mut self, states: [&State; 3], given: &[&str]) {
         let is_plain = |value: &str| steady(value, self.now_s, "") == value || value.contains('/');
-        for (place, column) in counters::find(states, given, &is_plain) {
-            self.columns.entry(place).or_default().entry(column).or_insert(Mask::Counted);
+        for (location, column) in counters::find(states, given, &is_plain) {
+            self.columns.entry(location).or_default().entry(column).or_insert(Mask::Counted);
         }
     }
 
     fn learn_with(&mut self, masks: &[Mask], states: [&State; 2]) {
         for mask in masks.iter().copied() {
-            for (place, rows) in
+            for (location, rows) in
                 self.unmatched(states).into_iter().filter(|(_, [one, other])| one.len() == other.len())
             {
                 let cells = surplus(rows.map(|rows| rows.into_iter().flatten())).concat();
                 self.columns
-                    .entry(place)
+                    .entry(location)
                     .or_default()
                     .extend(cells.into_iter().map(|(column, _)| (column, mask)));
             }
@@ -328,40 +326,39 @@ impl Masks {
 
     pub(crate) fn difference(&self, got: &State, wanted: &State) -> Vec<Change> {
         let mut changes = Vec::new();
-        for (place, [mut more, mut less]) in self.unmatched([got, wanted]) {
+        for (location, [mut more, mut less]) in self.unmatched([got, wanted]) {
             let nearest = |row: &Row, others: &[Row]| {
                 others.iter().take(MOST_CANDIDATES).map(|other| differing(row, other).count()).zip(0..).min()
             };
             more.sort_by_cached_key(|row| nearest(row, &less));
             for row in more {
                 let wanted = nearest(&row, &less).map(|(_, index)| less.remove(index));
-                changes.push(Change::new(&place, Some(row), wanted));
+                changes.push(Change::new(&location, Some(row), wanted));
             }
-            changes.extend(less.into_iter().map(|row| Change::new(&place, None, Some(row))));
+            changes.extend(less.into_iter().map(|row| Change::new(&location, None, Some(row))));
         }
         self.account_for_counters(&mut changes, [got, wanted]);
         changes
     }
 
     /// The new values in each column that counts, with repetitions.
-    fn counts(&self, state: &State) -> BTreeMap<(&Place, &String), Vec<String>> {
+    fn counts(&self, state: &State) -> BTreeMap<(&Location, &String), Vec<String>> {
         let mut all = BTreeMap::<_, Vec<_>>::new();
-        let has_counters = |table: &(Source, &str)| {
-            let mut own =
-                self.columns.iter().filter(|(place, _)| place.0 == table.0 && place.1.starts_with(table.1));
+        let has_counters = |table: &&Table| {
+            let mut own = self.columns.iter().filter(|(location, _)| location.table == **table);
             own.any(|(_, columns)| columns.values().any(|it| *it == Mask::Counted))
         };
-        for (place, mut row) in state.tables().filter(has_counters).flat_map(|table| state.flat(table)) {
-            let Some((place, columns)) =
-                self.columns.get_key_value(&place).filter(|_| !self.unchecked.contains(&place))
+        for (location, mut row) in state.tables().filter(has_counters).flat_map(|table| state.flat(table)) {
+            let Some((location, columns)) =
+                self.columns.get_key_value(&location).filter(|_| !self.unchecked.contains(&location))
             else {
                 continue;
             };
             for (column, _) in
-                columns.iter().filter(|it| *it.1 == Mask::Counted && !self.is_ignored(&place.1, it.0))
+                columns.iter().filter(|it| *it.1 == Mask::Counted && !self.is_ignored(location, it.0))
             {
-                let cell = row.remove_entry(column).filter(|it| self.is_new(place, it));
-                all.entry((place, column)).or_default().extend(cell.map(|it| it.1));
+                let cell = row.remove_entry(column).filter(|it| self.is_new(location, it));
+                all.entry((location, column)).or_default().extend(cell.map(|it| it.1));
             }
         }
         all.values_mut()
@@ -373,13 +370,13 @@ impl Masks {
     fn account_for_counters(&self, changes: &mut Vec<Change>, states: [&State; 2]) {
         let ([got, wanted], mut renumbering) = (states.map(|it| self.counts(it)), BTreeSet::new());
         let mut found = Vec::new();
-        for (key @ (place, column), own) in &got {
+        for (key @ (location, column), own) in &got {
             let Some(usual) = wanted.get(key).filter(|it| it.len() == own.len() && *it != own) else {
                 continue;
             };
             let row = |value: &str| Some(Row::from([((*column).clone(), value.to_owned())]));
             if BTreeSet::from_iter(own).len() < BTreeSet::from_iter(usual).len() {
-                found.push(Change::new(place, row(REPEATED), row("distinct")));
+                found.push(Change::new(location, row(REPEATED), row("distinct")));
                 continue;
             }
             for (own, usual) in own.iter().zip(usual).filter(|(own, usual)| own != usual) {
@@ -390,8 +387,8 @@ impl Masks {
                 };
                 renumbering.insert((number, expected));
                 // A number with letters is meant for people, as that of an invoice is.
-                if place.0.is_shown() && !prefix.is_empty() && !prefix.contains([' ', '/']) {
-                    found.push(Change { is_a_gap: true, ..Change::new(place, row(own), row(usual)) });
+                if location.source().is_shown() && !prefix.is_empty() && !prefix.contains([' ', '/']) {
+                    found.push(Change { is_a_gap: true, ..Change::new(location, row(own), row(usual)) });
                 }
             }
         }
@@ -400,24 +397,24 @@ impl Masks {
                 && change.is_only_in(|values| counters::is_renumbered(values, &renumbering));
             // A count that a read shows cannot be told from the id of the latest row, so the user is told of it.
             change.is_a_gap =
-                is_explained && change.place.0.is_shown() && got.keys().all(|it| *it.0 != change.place);
+                is_explained && change.source().is_shown() && got.keys().all(|it| *it.0 != change.location);
             !is_explained || change.is_a_gap
         });
-        found.retain(|it| it.is_a_gap || changes.iter().all(|other| other.place != it.place));
+        found.retain(|it| it.is_a_gap || changes.iter().all(|other| other.location != it.location));
         changes.extend(found);
     }
 
     /// The columns that it has learned to mask.
     pub(crate) fn names(&self) -> impl Iterator<Item = String> {
-        let tables = self.columns.iter().filter(|(place, _)| place.0 != Source::Files);
-        tables.flat_map(|((_, table), columns)| columns.keys().map(move |column| column_name(table, column)))
+        let tables = self.columns.iter().filter(|(location, _)| location.source() != Source::Files);
+        tables.flat_map(|(location, columns)| columns.keys().map(move |column| column_name(location, column)))
     }
 
     /// The columns that it takes for noise, each with whether that holds for empty and old values too.
     pub(crate) fn noise(&self) -> impl Iterator<Item = (String, bool)> {
-        self.columns.iter().flat_map(|((_, table), columns)| {
+        self.columns.iter().flat_map(|(location, columns)| {
             let noisy = columns.iter().filter(|it| *it.1 != Mask::Counted);
-            noisy.map(move |(column, mask)| (column_name(table, column), *mask == Mask::Whole))
+            noisy.map(move |(column, mask)| (column_name(location, column), *mask == Mask::Whole))
         })
     }
 
@@ -427,13 +424,13 @@ impl Masks {
         let needed = |column: &String| {
             let values = [rows[0].get(column)?, rows[1].get(column)?];
             let are_new =
-                values.iter().all(|it| self.is_new(&change.place, &(column.clone(), (*it).clone())));
-            Some((column_name(&change.place.1, column), !are_new))
+                values.iter().all(|it| self.is_new(&change.location, &(column.clone(), (*it).clone())));
+            Some((column_name(&change.location, column), !are_new))
         };
         change.columns().into_iter().map(needed).collect()
     }
 
-    pub(crate) fn unchecked(&self) -> impl Iterator<Item = &str> {
-        self.unchecked.iter().filter(|place| place.0 != Source::Files).map(|place| place.1.as_str())
+    pub(crate) fn unchecked(&self) -> impl Iterator<Item = String> {
+        self.unchecked.iter().filter(|location| location.source() != Source::Files).map(Location::to_string)
     }
 }

@@ -2,12 +2,14 @@
 //!
 //! | module | what it holds |
 //! |---|---|
+//! | `location` | tables, and the lists inside their rows |
 //! | `rows` | JSON, pages and plain text as rows |
 //! | `shapes` | times and random words, which are masked for what they look like |
 //! | `counters` | the columns that count their rows, as ids do |
 //! | `masks` | what reference runs disagree on, and what is left of a difference without it |
 
 mod counters;
+mod location;
 mod masks;
 mod rows;
 mod shapes;
@@ -15,9 +17,10 @@ mod shapes;
 mod tests;
 
 pub(crate) use counters::split as split_number;
-pub(crate) use masks::{Change, Masks, Place, REPEATED, is_empty_value, touches};
+pub(crate) use location::{CALLS, Location, Source, Table};
+pub(crate) use masks::{Change, Masks, REPEATED, is_empty_value, touches};
 pub(crate) use rows::{Cells, Row, cells_of, count_results, count_rows, of_body};
-use serde::{Deserialize, Serialize};
+use serde::{Deserialize, Deserializer, Serialize, Serializer};
 use serde_json::{Value, json};
 pub(crate) use shapes::{another, has_date};
 use std::collections::{BTreeMap, BTreeSet};
@@ -26,100 +29,87 @@ const UNREADABLE: &str = "(unreadable)";
 /// The column that has the status of a reply.
 pub(crate) const STATUS: &str = "(status)";
 
-/// Where a table comes from.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
-pub(crate) enum Source {
-    /// Calls to an external machine that the file names in `promises`.
-    Promise,
-    /// The replies to one of the flow's reads.
-    Read,
-    /// A database, or any other calls to an external machine.
-    Store,
-    /// Calls that can be repeated without harm, such as the upload of an object.
-    RepeatableCalls,
-    /// A machine's files. Like those calls, they only say that the reads are worth sending.
-    Files,
-}
+/// The rows of each table, as JSON and in any order.
+#[derive(Clone, Default)]
+pub struct State(BTreeMap<Table, Vec<String>>);
 
-impl Source {
-    /// Whether a user would notice a difference in it.
-    pub(crate) fn is_shown(self) -> bool {
-        self <= Source::Read
+/// JSON has only texts as keys, so a state is a list of pairs there.
+impl Serialize for State {
+    fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
+        serializer.collect_seq(&self.0)
     }
 }
 
-/// The rows of each table, as JSON and in any order.
-#[derive(Clone, Default, Serialize, Deserialize)]
-pub struct State(BTreeMap<Source, BTreeMap<String, Vec<String>>>);
+impl<'de> Deserialize<'de> for State {
+    fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
+        Ok(State(Vec::<(Table, Vec<String>)>::deserialize(deserializer)?.into_iter().collect()))
+    }
+}
 
 impl State {
-    pub(crate) fn add(&mut self, source: Source, table: &str, rows: impl IntoIterator<Item = String>) {
-        self.0.entry(source).or_default().entry(table.to_owned()).or_default().extend(rows);
+    pub(crate) fn add(&mut self, table: Table, rows: impl IntoIterator<Item = String>) {
+        self.0.entry(table).or_default().extend(rows);
     }
 
     pub(crate) fn absorb(&mut self, other: State) {
-        for (source, tables) in other.0 {
-            tables.into_iter().for_each(|(table, rows)| self.add(source, &table, rows));
-        }
+        other.0.into_iter().for_each(|(table, rows)| self.add(table, rows));
     }
 
-    /// Every value in the lists that the reads show, with its place and its column.
-    pub(crate) fn listed(&self) -> BTreeSet<(Place, String, String)> {
-        let reads = self.tables().filter(|table| table.0 == Source::Read);
-        let rows = reads.flat_map(|table| self.flat(table)).filter(|(place, _)| place.1.ends_with("[]"));
-        rows.flat_map(|(place, row)| {
-            row.into_iter().map(move |(column, value)| (place.clone(), column, value))
+    /// Every value in the lists that the reads show, with its location and its column.
+    pub(crate) fn listed(&self) -> BTreeSet<(Location, String, String)> {
+        let reads = self.tables().filter(|table| table.source() == Source::Read);
+        let rows = reads.flat_map(|table| self.flat(table)).filter(|(location, _)| location.is_a_list());
+        rows.flat_map(|(location, row)| {
+            row.into_iter().map(move |(column, value)| (location.clone(), column, value))
         })
         .collect()
     }
 
-    /// The rows of a table and of the lists inside them, each with its place.
-    fn flat(&self, table: (Source, &str)) -> impl Iterator<Item = (Place, rows::Row)> {
-        self.rows(table)
-            .iter()
-            .flat_map(|row| rows::flatten(row))
-            .map(move |(list, row)| (masks::place(table, &list), row))
+    /// The rows of a table and of the lists inside them, each with its location.
+    fn flat(&self, table: &Table) -> impl Iterator<Item = (Location, rows::Row)> {
+        let rows = self.rows(table).iter().flat_map(|row| rows::flatten(row));
+        rows.map(move |(list, row)| (Location::new(table, list), row))
     }
 
     /// In place of the tables of a machine's store.
     pub(crate) fn add_unreadable(&mut self, machine: &str, error: &str) {
-        self.add(Source::Store, &format!("{machine}: {UNREADABLE}"), [json!({ "error": error }).to_string()]);
+        self.add(Table::stored(machine, UNREADABLE), [json!({ "error": error }).to_string()]);
     }
 
     /// Whether a table may be missing only because its store could not be read.
-    fn hides(&self, (source, table): (Source, &str)) -> bool {
-        let Some((machine, _)) = table.split_once(": ") else { return false };
-        source == Source::Store
-            && !table.ends_with(UNREADABLE)
-            && self.0.get(&source).is_some_and(|tables| {
-                !tables.contains_key(table) && tables.contains_key(&format!("{machine}: {UNREADABLE}"))
-            })
+    fn hides(&self, table: &Table) -> bool {
+        let Table::Stored { machine, .. } = table else { return false };
+        !self.0.contains_key(table) && self.0.contains_key(&Table::stored(machine, UNREADABLE))
     }
 
     /// How many rows a table has.
-    pub(crate) fn size(&self, (source, table): &Place) -> usize {
-        self.rows((*source, table)).len()
+    pub(crate) fn size(&self, table: &Table) -> usize {
+        self.rows(table).len()
     }
 
     /// That of a file whose contents are compared.
-    pub(crate) fn length_of(&self, file: &str) -> Option<u64> {
-        let row = self.rows((Source::Files, file)).first()?;
-        serde_json::from_str::<Value>(row).ok()?["length"].as_u64()
+    pub(crate) fn length_of(&self, file: &Table) -> Option<u64> {
+        serde_json::from_str::<Value>(self.rows(file).first()?).ok()?["length"].as_u64()
     }
 
-    pub(crate) fn files_shorter_than(&self, other: &State) -> Vec<String> {
-        let files = self.tables().filter(|table| table.0 == Source::Files).map(|table| table.1);
-        let is_shorter =
-            |it: &&str| self.length_of(it).zip(other.length_of(it)).is_some_and(|it| it.0 < it.1);
-        files.filter(is_shorter).map(str::to_owned).collect()
+    pub(crate) fn files_shorter_than(&self, other: &State) -> Vec<Table> {
+        let is_shorter = |file: &&Table| {
+            self.length_of(file).zip(other.length_of(file)).is_some_and(|(own, others)| own < others)
+        };
+        self.tables()
+            .filter(|table| matches!(table, Table::File { .. }))
+            .filter(is_shorter)
+            .cloned()
+            .collect()
     }
 
-    pub(crate) fn has_read(&self, read: &str) -> bool {
-        !self.rows((Source::Read, read)).is_empty()
+    /// Whether the first user has sent this step.
+    pub(crate) fn has_read(&self, step: &str) -> bool {
+        self.size(&Table::read(step)) > 0
     }
 
     /// How many values in the replies to a read are spelled like `text`. A status is one of them.
-    pub(crate) fn count(&self, read: &str, text: &str) -> usize {
+    pub(crate) fn count(&self, read: &Table, text: &str) -> usize {
         fn within(value: &Value, text: &str) -> usize {
             match value {
                 Value::Array(items) => items.iter().map(|it| within(it, text)).sum(),
@@ -128,18 +118,18 @@ impl State {
                 other => usize::from(serde_json::from_str::<Value>(text).is_ok_and(|it| it == *other)),
             }
         }
-        let replies = self.rows((Source::Read, read)).iter().filter_map(|it| serde_json::from_str(it).ok());
+        let replies = self.rows(read).iter().filter_map(|it| serde_json::from_str(it).ok());
         // A reply without a body has none to count.
         let in_reply =
             |it: Value| within(&it[STATUS], text) + if it[""].is_null() { 0 } else { within(&it[""], text) };
         replies.map(in_reply).sum()
     }
 
-    fn tables(&self) -> impl Iterator<Item = (Source, &str)> {
-        self.0.iter().flat_map(|(source, tables)| tables.keys().map(|name| (*source, name.as_str())))
+    fn tables(&self) -> impl Iterator<Item = &Table> {
+        self.0.keys()
     }
 
-    fn rows(&self, (source, table): (Source, &str)) -> &[String] {
-        self.0.get(&source).and_then(|tables| tables.get(table)).map_or(&[], Vec::as_slice)
+    fn rows(&self, table: &Table) -> &[String] {
+        self.0.get(table).map_or(&[], Vec::as_slice)
     }
 }

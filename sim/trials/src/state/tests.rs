@@ -1,6 +1,6 @@
 //! Which states count as the same.
 
-use super::{Masks, Source, State, of_body};
+use super::{Masks, State, Table, of_body};
 use proptest::prelude::*;
 use proptest::test_runner::RngSeed;
 use serde_json::{Value, json};
@@ -10,7 +10,7 @@ const NOW_MS: u64 = 1_640_995_200_000;
 
 fn table(rows: &[Value]) -> State {
     let mut state = State::default();
-    state.add(Source::Store, "t", rows.iter().map(Value::to_string));
+    state.add(Table::stored("db", "t"), rows.iter().map(Value::to_string));
     state
 }
 
@@ -103,14 +103,28 @@ fn times_that_follow_each_other_are_no_counter() {
 }
 
 #[test]
+fn a_table_is_known_by_its_whole_name_whatever_that_contains() {
+    for name in ["Order Items", "seat: 12", "calls to shop", "list[]"] {
+        let mut state = State::default();
+        state.add(Table::stored("db", name), [json!({ "tags": ["new"] }).to_string()]);
+        let changes = Masks::new(&State::default(), NOW_MS).difference(&state, &State::default());
+        let found = changes.iter().map(|change| (change.table(), change.location.is_a_list()));
+        assert_eq!(Vec::from_iter(found), [(Some(name), false), (Some(name), true)]);
+    }
+}
+
+#[test]
 fn a_store_that_cannot_be_read_is_one_difference() {
     let (mut whole, mut broken) = (State::default(), State::default());
-    for table in ["db: users", "db: orders", "cache: keys"] {
-        whole.add(Source::Store, table, [json!({ "name": "a" }).to_string()]);
+    for (machine, name) in [("db", "users"), ("db", "orders"), ("cache", "keys")] {
+        whole.add(Table::stored(machine, name), [json!({ "name": "a" }).to_string()]);
     }
     broken.add_unreadable("db", "a table is marked as crashed");
     let changes = Masks::new(&whole, NOW_MS).difference(&broken, &whole);
-    assert_eq!(Vec::from_iter(changes.iter().map(|it| &it.place.1)), ["cache: keys", "db: (unreadable)"]);
+    assert_eq!(
+        Vec::from_iter(changes.iter().map(|change| change.location.to_string())),
+        ["cache: keys", "db: (unreadable)"]
+    );
 }
 
 #[test]
@@ -188,12 +202,12 @@ fn two_rows_with_one_number_are_damage_and_a_skipped_number_is_a_gap() {
     let row = |number: u32| json!({ "n": format!("INV-{number}") });
     let reply = |numbers: [u32; 2]| {
         let mut state = State::default();
-        state.add(Source::Read, "r", [Value::from_iter(numbers.map(row)).to_string()]);
+        state.add(Table::read("r"), [Value::from_iter(numbers.map(row)).to_string()]);
         state
     };
     let mut masks = Masks::new(&State::default(), NOW_MS);
     let mut twice = State::default();
-    twice.add(Source::Read, "r", [Value::from_iter([1, 2, 3, 4].map(row)).to_string()]);
+    twice.add(Table::read("r"), [Value::from_iter([1, 2, 3, 4].map(row)).to_string()]);
     masks.learn_counters([&State::default(), &reply([1, 2]), &twice], &[]);
     let gaps = |numbers| {
         Vec::from_iter(masks.difference(&reply(numbers), &reply([1, 2])).iter().map(|it| it.is_a_gap))
@@ -206,7 +220,10 @@ fn what_refers_to_an_id_follows_it_only_if_that_has_moved() {
     let masks = counting([json!({ "k": 1 }), json!({ "k": 2 })]);
     let state = |key: u32, other: u32| {
         let mut state = table(&[json!({ "k": key })]);
-        state.add(Source::Store, "u", [json!({ "text": format!("order {other} was placed") }).to_string()]);
+        state.add(
+            Table::stored("db", "u"),
+            [json!({ "text": format!("order {other} was placed") }).to_string()],
+        );
         state
     };
     assert_eq!(masks.difference(&state(2, 2), &state(1, 1)), []);
