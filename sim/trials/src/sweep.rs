@@ -33,7 +33,11 @@ impl Rehearsal {
                 let ways = BTreeSet::from_iter(tried_with.iter().flat_map(|(step, _)| self.ways(*step)));
                 (is_minor(*index), Reverse(ways.len()), subjects[*index].cost)
             };
-            chosen.extend(candidates(kind).into_iter().min_by_key(rank).map(|index| (index, kind)));
+            let mut candidates = candidates(kind);
+            candidates.retain(|index| {
+                kind != TrialKind::SlowDependency || self.has_a_dependency_of_its_own(steps[*index])
+            });
+            chosen.extend(candidates.into_iter().min_by_key(rank).map(|index| (index, kind)));
         }
         let mut by_likelihood = candidates(TrialKind::PowerLoss);
         by_likelihood.sort_by_key(|index| (is_minor(*index), self.has_loose_ends(steps[*index])));
@@ -48,6 +52,12 @@ impl Rehearsal {
         for (index, kind) in chosen {
             subjects[index].represents.insert(kind);
         }
+    }
+
+    /// Whether a step or a read that is tried with it has a dependency other than the application behind its proxy.
+    fn has_a_dependency_of_its_own(&self, step: usize) -> bool {
+        let mut requests = self.tried_with(step).into_iter().map(|(request, _)| request);
+        requests.any(|request| self.dependencies(request).any(|(_, call)| !self.passes_on(request, call)))
     }
 
     fn stores_of(&self, step: usize) -> BTreeSet<Store> {
@@ -77,8 +87,9 @@ impl Rehearsal {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::fixtures::{REDIS, WEB, rehearsal, step_that_adds_to, write};
-    use crate::rehearsal::Touch;
+    use crate::fixtures::{REDIS, WEB, WORKER, event, rehearsal, step_that_adds_to, write};
+    use crate::rehearsal::{Part, Touch};
+    use seedstorm_protocols::Statement;
 
     #[test]
     fn each_store_has_one_power_loss_and_each_kind_of_service_one_step() {
@@ -101,6 +112,27 @@ mod tests {
             TrialKind::Later,
         ] {
             assert_eq!(chosen(kind), [1], "{kind:?}");
+        }
+    }
+
+    #[test]
+    fn the_application_behind_a_proxy_is_no_slow_dependency_of_the_sweep() {
+        for (call, is_swept) in [
+            ("POST /orders/?/pay", false),
+            ("POST /orders/7/pay", false),
+            ("PUT /orders/?/pay", true),
+            ("POST /invoices/?/pay", true),
+            ("POST /orders/?", true),
+        ] {
+            let mut step = Part {
+                method: "POST".into(),
+                path: "/orders/7/pay?fast=1".into(),
+                ..step_that_adds_to("orders")
+            };
+            step.own.insert(0, event(WEB, WORKER, Statement { shape: call.into(), ..Statement::default() }));
+            let [subject] = &rehearsal(vec![step]).subjects(0)[..] else { panic!("one step is on trial") };
+            assert!(subject.can_have(TrialKind::SlowDependency), "{call}");
+            assert_eq!(subject.represents.contains(&TrialKind::SlowDependency), is_swept, "{call}");
         }
     }
 }

@@ -7,6 +7,7 @@ use reports::record::{Cost, StepCost};
 use seedstorm_protocols::Protocol;
 use seedstorm_protocols::pattern::without_numbers;
 use seedstorm_protocols::trace::{Act, Event, Peer, Traffic};
+use seedstorm_template::secrets::MASK;
 use std::collections::BTreeSet;
 
 /// Each server that a step calls, with whether it does so inside a transaction on another connection.
@@ -64,6 +65,18 @@ impl Rehearsal {
     /// Its calls to servers that are known to be no databases.
     pub(crate) fn dependencies(&self, step: usize) -> impl Iterator<Item = (usize, &Event)> {
         self.calls(step).filter(|it| self.is_to_a_dependency(it.1))
+    }
+
+    /// Whether a call only passes the request of a step on, as a reverse proxy does.
+    pub(crate) fn passes_on(&self, step: usize, call: &Event) -> bool {
+        let part = &self.parts[step];
+        let own = format!("{} {}", part.method, part.path.split('?').next().unwrap_or_default());
+        let [own, sent] = [own.as_str(), call.shape()].map(|line| Vec::from_iter(line.split('/')));
+        let fits = |(own, sent): (&&str, &&str)| own == sent || own.contains(MASK) || sent.contains('?');
+        !call.is_external
+            && self.fronts.contains(&call.actor)
+            && own.len() == sent.len()
+            && own.iter().zip(&sent).all(fits)
     }
 
     pub(crate) fn is_to_a_dependency(&self, call: &Event) -> bool {

@@ -51,8 +51,9 @@ pub(crate) async fn answer<L: Lab, T>(
             Err(Stop::Unchecked(why)) => return Err(Ending::Unchecked(why)),
             Err(Stop::Needs(scene)) => scene,
         };
-        let (lab, is_a_reference) = (player.lab, scene.fault.is_none());
-        if let Some(seen) = is_a_reference.then(|| lab.recall(&scene)).flatten() {
+        // The trials of a step have the same reference runs, and a confirmation needs the reads that its scout has sent.
+        let (lab, is_shared) = (player.lab, scene.fault.is_none() || scene.depth == Depth::Shown);
+        if let Some(seen) = is_shared.then(|| lab.recall(&scene)).flatten() {
             observations.add(*scene, seen);
             continue;
         }
@@ -71,7 +72,7 @@ pub(crate) async fn answer<L: Lab, T>(
                 _ => Ending::Trouble(scene, None),
             });
         };
-        if is_a_reference && !seen.has_a_start {
+        if is_shared && !seen.has_a_start {
             lab.note(&scene, &seen);
         }
         observations.add(*scene, seen);

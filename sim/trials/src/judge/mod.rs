@@ -221,7 +221,7 @@ impl<'a> Judge<'a> {
             return Ok(None);
         }
         let in_doubt = self.in_doubt(scene, &seen)?;
-        let orders = allowed(scene, &in_doubt);
+        let mut orders = allowed(scene, &in_doubt);
         let damage = self.damage(seen, (&orders, depth), &|_| true)?;
         if damage.changes.is_empty() && !has_timed_out {
             return Ok(None);
@@ -246,6 +246,8 @@ impl<'a> Judge<'a> {
             // Most races of such an application end so. They are one cause, and its confirmation sends the reads.
             return Ok(Some(Alarm { scene: first, flaw: Flaw::Lasting, damage }));
         }
+        // Each order that the reads are compared with costs a run, and most damage is hidden from them.
+        orders.sort_by_key(|order| *order != damage.order);
         let Some(mut alarm) = self.ask_the_reads(&scene.at(Depth::Shown), &in_doubt, &orders, &damage)?
         else {
             return Ok(None);

@@ -5,8 +5,10 @@
 
 use super::{Alarm, Asked, Flaw, Judge};
 use crate::kinds::Aimed;
+use crate::lab::Asset;
 use crate::observation::Answer;
 use crate::player::RECOVERY;
+use crate::rehearsal::{Touch, bare};
 use crate::scene::{Depth, Fault, Request, Scene, Variation};
 use crate::spec::TrialSpec;
 
@@ -66,8 +68,25 @@ impl<'a> Judge<'a> {
         let works_again = || {
             Ok(self.locations_changed(Some(&own), &fresh)?.is_superset(&self.locations_changed(None, &own)?))
         };
-        let reloads = !self.rehearsal().forms_of(own.step).is_empty() && !works_again()?;
+        let reloads = !self.rehearsal().forms_of(own.step).is_empty()
+            && !works_again()?
+            && !self.saves_again(&own, &fresh)?;
         Ok(Request { reloads, ..fresh })
+    }
+
+    /// An edit that is sent again changes nothing, but it has done its work if it updates the same table once more.
+    fn saves_again(&self, first: &Request, second: &Request) -> Asked<bool> {
+        let (rehearsal, seen) =
+            (self.rehearsal(), self.reference(&[first.clone(), second.clone()], self.memory.depth)?);
+        let updates = rehearsal.data_changes(&rehearsal.parts[first.step]);
+        let updated = Vec::from_iter(updates.filter_map(|change| match change {
+            (Asset::Table(_, name), Touch::Updated(_)) => Some(bare(name)),
+            _ => None,
+        }));
+        let [usual, again] = [0, 1].map(|index| &seen.answers[index]);
+        let events = seen.events.iter().filter(|event| (again.sent_ns..again.at_ns).contains(&event.at_ns));
+        let mut written = events.flat_map(|event| rehearsal.tables_written(event));
+        Ok(again.is_like(usual) && written.any(|table| updated.contains(&bare(table))))
     }
 
     /// One scene without an aim for the step, and one for each read that is tried with it.

@@ -42,6 +42,8 @@ fn scenes(judge: &mut Judge<'_>, spec: &TrialSpec) -> Asked<Vec<Aimed>> {
             let alone = Scene { copies: 1, ..scene.clone() };
             let absence = (!is_a_store(&call.peer))
                 .then(|| ("away at", Scene { fault: Some(Fault::Absence), ..alone.clone() }));
+            // To a proxy, the application itself is the dependency, and that says little about its code.
+            let is_likely = is_likely && !rehearsal.passes_on(step, call);
             let late = ("late answers to", Scene { fault: Some(Fault::Delay), ..scene.clone() });
             for (words, scene) in
                 [("no answers to", scene), ("no answer to", alone), late].into_iter().chain(absence)
