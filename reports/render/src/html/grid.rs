@@ -81,7 +81,12 @@ fn impossible(grid: &Grid) -> Markup {
 /// The trials of one step and kind. The worst outcome stands for all, and a race has one for each rival.
 fn cell(cells: &[&Cell], number: &dyn Fn(&str) -> Option<usize>, linked: &[u64]) -> Markup {
     let possible = Vec::from_iter(cells.iter().filter(|it| it.outcome != Outcome::NotPossible));
-    let worst = possible.iter().copied().max_by_key(|it| it.outcome).or(cells.first());
+    // One rival that has passed must not hide another that is deferred.
+    let rank = |cell: &&&Cell| match cell.outcome {
+        Outcome::Deferred => (Outcome::Passed, true),
+        outcome => (outcome, false),
+    };
+    let worst = possible.iter().copied().max_by_key(rank).or(cells.first());
     let Some(worst) = worst else { return html! {} };
     let line = |it: &&Cell| {
         let rival = it.rival.as_ref().map(|it| format!("with {it}: ")).unwrap_or_default();
@@ -94,7 +99,7 @@ fn cell(cells: &[&Cell], number: &dyn Fn(&str) -> Option<usize>, linked: &[u64])
         Outcome::Failed => Tone::Bad,
         Outcome::Unconfirmed | Outcome::NotReached => Tone::Warn,
         Outcome::Passed | Outcome::PassedEarlier => Tone::Good,
-        Outcome::SetAside | Outcome::NotPossible => Tone::Quiet,
+        Outcome::SetAside | Outcome::Deferred | Outcome::NotPossible => Tone::Quiet,
     };
     let mark = badge(tone, worst.outcome.words());
     let seed = worst.seeds.iter().find(|it| linked.contains(it));

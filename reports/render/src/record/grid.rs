@@ -66,6 +66,9 @@ pub enum Outcome {
     NotReached,
     /// The step lacks what it needs, or the file leaves it out.
     NotPossible,
+    /// It has run, and has left the same stored damage as another trial, whose reads have shown no failure. Its own
+    /// reads wait for the second pass.
+    Deferred,
     /// It has passed in an earlier campaign with the same state, and its steps have not changed since.
     PassedEarlier,
     /// None of the aims that it has tried has failed.
@@ -84,6 +87,7 @@ impl Outcome {
         match self {
             Self::NotReached => "not reached",
             Self::NotPossible => "not possible",
+            Self::Deferred => "deferred",
             Self::PassedEarlier => "passed earlier",
             Self::Passed => "passed",
             Self::SetAside => "set aside",

@@ -73,9 +73,10 @@ pub struct Swept {
     traces: BTreeSet<String>,
     /// Of the trials that have passed with those traces.
     passed: BTreeSet<String>,
-    /// Of the races whose requests could not overlap. More workers change no trace, so each campaign tries them again.
+    /// Of the trials that were deferred, and of races whose requests could not overlap. Each campaign tries them again.
     #[serde(default, skip_serializing_if = "BTreeSet::is_empty")]
-    without_overlap: BTreeSet<String>,
+    #[serde(alias = "without_overlap")]
+    without_a_verdict: BTreeSet<String>,
 }
 
 impl Swept {
@@ -99,15 +100,15 @@ impl Swept {
         self.passed.contains(&format!("{trial:x}"))
     }
 
-    /// Whether a trial has passed, or has found nothing for lack of overlap.
+    /// Whether a trial has passed, or has run without a verdict of its own.
     pub fn is_done(&self, trial: u64) -> bool {
-        self.has_passed(trial) || self.without_overlap.contains(&format!("{trial:x}"))
+        self.has_passed(trial) || self.without_a_verdict.contains(&format!("{trial:x}"))
     }
 
-    /// Notes a race whose requests could not overlap.
-    pub fn set_without_overlap(&mut self, trial: u64) {
+    /// Notes a trial that was deferred, or a race whose requests could not overlap.
+    pub fn set_without_a_verdict(&mut self, trial: u64) {
         self.set_passed(trial, false);
-        self.without_overlap.insert(format!("{trial:x}"));
+        self.without_a_verdict.insert(format!("{trial:x}"));
     }
 
     /// Notes how a trial has ended.
@@ -155,7 +156,7 @@ impl SearchRecord {
         self.kinds.extend(other.kinds);
         self.swept.traces.extend(other.swept.traces);
         self.swept.passed.extend(other.swept.passed);
-        self.swept.without_overlap.extend(other.swept.without_overlap);
+        self.swept.without_a_verdict.extend(other.swept.without_a_verdict);
         self.untried_sites.retain(|site| other.untried_sites.contains(site));
     }
 

@@ -205,8 +205,9 @@ impl Campaign<'_> {
     pub(super) fn note_a_trial(&self, seed: u64, has_passed: bool, grid: &Grid) {
         let Progress { items, swept, .. } = &mut *self.progress.lock();
         let Some(item) = items.get(&seed) else { return };
-        if has_passed && grid.cells.iter().any(|cell| cell.lacks_overlap) {
-            swept.set_without_overlap(item.fingerprint);
+        if has_passed && grid.cells.iter().any(|cell| cell.lacks_overlap || cell.outcome == Outcome::Deferred)
+        {
+            swept.set_without_a_verdict(item.fingerprint);
         } else {
             swept.set_passed(item.fingerprint, has_passed);
         }

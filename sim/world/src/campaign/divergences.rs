@@ -1,5 +1,5 @@
 //! The sweep of a long flow compares only the stores. The reads are then sent for one scene of each damage, and what they
-//! show stands for the others. If that is no failure, those count as not tried, and get their reads in the second pass.
+//! show stands for the others. If that is no failure, those are deferred, and get their reads in the second pass.
 
 use super::attempt::answer_to;
 use super::dealer::Dealer;
@@ -9,13 +9,15 @@ use super::suspects::{Suspect, Suspects, set_aim};
 use super::{Campaign, Task};
 use crate::scenario::Suspicion;
 use reports::model::SeedVerdict;
-use reports::record::Outcome;
+use reports::record::{Cell, Outcome};
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::atomic::Ordering;
 use std::time::SystemTime;
 
 const DEFERRED: &str = "Some injection points left the same data as another, where the reads showed no failure. They get \
     their own reads only after the sweep";
+const SAME_DAMAGE: &str =
+    "it left the same data as a trial whose reads showed no failure, so its own wait for the second pass";
 const CUT_SHORT: &str = "Some trials left other data than their reference runs, and the campaign ended before their reads were sent";
 
 /// What the reads have made of the divergences so far.
@@ -80,10 +82,15 @@ impl Divergences {
         scout.evidence.add(reads.evidence);
     }
 
-    /// Drops the divergences that a seed still has. True if there were any: its trial then counts as not reached.
+    /// Ends the trial of a seed. True if it still had divergences: it then counts as not reached.
     pub(super) fn give_up(&mut self, seed: u64, answer: &mut Answer) -> bool {
         self.apply_to(seed, answer);
         if answer.evidence.suspicions.extract_if(.., |suspicion| suspicion.is_only_stored).count() == 0 {
+            let is_deferred =
+                |cell: &&mut Cell| cell.outcome == Outcome::Passed && self.deferred.contains(&seed);
+            for cell in answer.evidence.grid.cells.iter_mut().filter(is_deferred) {
+                (cell.outcome, cell.why) = (Outcome::Deferred, SAME_DAMAGE.to_owned());
+            }
             return false;
         }
         for cell in &mut answer.evidence.grid.cells {
@@ -170,7 +177,6 @@ impl Campaign<'_> {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use reports::record::Cell;
 
     fn divergence(at: &str, cause: u64) -> Suspicion {
         Suspicion { at: at.into(), cause, is_only_stored: true, ..Suspicion::default() }
@@ -201,6 +207,20 @@ mod tests {
 
         assert!(all.give_up(7, &mut other));
         assert_eq!((other.evidence.grid.progress(), all.notes().count()), ([0, 1], 2));
+    }
+
+    #[test]
+    fn a_trial_without_reads_of_its_own_is_deferred_until_the_second_pass_has_passed_it() {
+        let (mut all, mut scout) = (Divergences::default(), run(vec![divergence("a", 1)]));
+        all.learn(&mut scout, &divergence("a", 1), run(Vec::new()));
+        let mut other = run(vec![divergence("b", 1)]);
+        assert!(!all.give_up(6, &mut scout) && !all.give_up(7, &mut other));
+        let outcome = |answer: &Answer| answer.evidence.grid.cells[0].outcome;
+        assert_eq!([outcome(&scout), outcome(&other)], [Outcome::Passed, Outcome::Deferred]);
+        assert_eq!(other.evidence.grid.progress(), [1, 1]);
+
+        other.evidence.add(run(Vec::new()).evidence);
+        assert_eq!(outcome(&other), Outcome::Passed);
     }
 
     #[test]

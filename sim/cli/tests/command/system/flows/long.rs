@@ -36,6 +36,7 @@ fn the_same_harmless_damage_gets_its_reads_once_with_any_number_of_jobs() {
     let aims = [1, 2].map(|jobs| {
         let screen = sandbox.sweep(&format!("test --jobs {jobs} --require-sweep"), 0);
         assert!(screen.contains("hidden-damage") && screen.contains(DEFERRED), "{screen}");
+        assert!(screen.contains(" deferred"), "{screen}");
         sandbox.report("out/report.json").simulation.unwrap().record().grid.aims()
     });
     assert!(aims[0] == aims[1] && aims[0][0] < aims[0][1], "{aims:?}");
