@@ -80,10 +80,16 @@ pub(super) fn scout(
 }
 
 /// The verdict on an aim that a scout has suspected, from one run with fresh starts. That also leaves the files, so it has
-/// another boot than the scout.
-pub(super) fn confirm(options: &SweepOptions, slot: &mut Option<WorkerSlot>, task: &Task) -> Option<Answer> {
+/// another boot than the scout. `None` if it was cancelled, or has not ended by the `deadline`.
+pub(super) fn confirm(
+    options: &SweepOptions,
+    slot: &mut Option<WorkerSlot>,
+    task: &Task,
+    deadline: Option<SystemTime>,
+) -> Option<Answer> {
     let named = replayed_from_its_case(options, task.clone());
-    match place(options, slot, Order { may_pass: true, ..Order::of(named) }) {
+    match place(options, slot, Order { may_pass: true, deadline, ..Order::of(named) }) {
+        Ok(found) if found.is_overdue => None,
         Ok(mut found) if found.result.verdict != SeedVerdict::HarnessFault => {
             if failure_files::among(&found.result.artifacts, failure_files::CASE).is_none() {
                 found.result.replay.clone_from(&task.replay);
@@ -92,7 +98,7 @@ pub(super) fn confirm(options: &SweepOptions, slot: &mut Option<WorkerSlot>, tas
         }
         Err(None) => None,
         // Keeping every event may have exceeded the limits.
-        _ => run(options, slot, task, &|_| false, None),
+        _ => run(options, slot, task, &|_| false, deadline).filter(|found| !found.is_overdue),
     }
 }
 

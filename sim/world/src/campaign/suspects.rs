@@ -19,12 +19,14 @@ use reports::record::{Grid, NoResult, Obstacle, Outcome};
 use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::atomic::Ordering;
-use std::time::{Duration, Instant};
+use std::time::{Duration, Instant, SystemTime};
 
 /// Until one has been timed, a confirmation is taken to cost so many times as much as its scout.
 const TIMES_ITS_SCOUT: u32 = 4;
 /// To send the reads for a divergence is taken to cost this part of the first seed, which boots and rehearses.
 const READS_IN_A_BOOT: u32 = 4;
+/// The first confirmation boots again, and restarts the application.
+const BOOTS_IN_A_CONFIRMATION: u32 = 2;
 /// Confirmations may reserve this part of a campaign's time.
 const RESERVED_PART: u32 = 2;
 /// Thorough trials come again and again. Noise passes for damage now and then, so it must not have a try in each of them.
@@ -208,7 +210,8 @@ impl Campaign<'_> {
         let jobs =
             self.options.jobs.min(self.crew.fitting()).clamp(1, (chosen.len() + divergences).max(1)) as u32;
         let boot = self.stragglers.lock().first().unwrap_or_default();
-        let needed = boot + (costs.sum::<Duration>() + boot / READS_IN_A_BOOT * divergences as u32) / jobs;
+        let needed = boot * BOOTS_IN_A_CONFIRMATION
+            + (costs.sum::<Duration>() + boot / READS_IN_A_BOOT * divergences as u32) / jobs;
         let is_short = |lasts| !suspects.can_wait || self.crew.left() < needed.min(lasts / RESERVED_PART);
         suspects.is_due |=
             chosen.len() + divergences > 0 && (self.wishes.confirms_at_once || lasts.is_some_and(is_short));
@@ -217,15 +220,14 @@ impl Campaign<'_> {
 
     /// Confirms or refutes each cause, and hands over the results that were held back.
     pub(super) fn confirm(&self, take: &mut impl FnMut(Fate)) {
-        // A campaign that has found something is to say so, even if that takes one run beyond its time.
-        let mut may_be_late = !self.has_failed.load(Ordering::Relaxed);
         let goes_on = || !self.options.cancel.load(Ordering::Relaxed);
-        while goes_on() {
+        let has_time = || goes_on() && !self.crew.left().is_zero();
+        while has_time() {
             self.look_into_divergences();
             self.suspects.lock().drop_the_noise();
-            let (mut chosen, is_late) = (self.suspects.lock().choose(), self.crew.left().is_zero());
-            if self.wishes.confirms_at_once || is_late {
-                chosen.truncate(usize::from(!is_late || std::mem::take(&mut may_be_late)));
+            let mut chosen = self.suspects.lock().choose();
+            if self.wishes.confirms_at_once {
+                chosen.truncate(1);
             }
             if chosen.is_empty() {
                 break;
@@ -235,7 +237,6 @@ impl Campaign<'_> {
                 self.confirm_one(job, *seed, suspicion)
             };
             let dealer = Dealer::new(0..chosen.len() as u64, self.options.jobs, |number| number);
-            let has_time = || goes_on() && (is_late || !self.crew.left().is_zero());
             dealer.deal_among(|| self.crew.fitting(), has_time, work, &mut *take);
         }
         self.suspects.lock().is_due = false;
@@ -266,7 +267,8 @@ impl Campaign<'_> {
         let (began, _shown) =
             (Instant::now(), Confirming::new(format!("seed {seed} runs again, to confirm what it has seen")));
         let task = Task::of_seed(self.options, plan.clone(), false);
-        let mut answer = attempt::confirm(self.options, &mut self.crew.take(job), &task)?;
+        let deadline = SystemTime::now().checked_add(self.crew.left());
+        let mut answer = attempt::confirm(self.options, &mut self.crew.take(job), &task, deadline)?;
         let mut suspects = self.suspects.lock();
         let scout = suspects.waiting.remove(&seed)?.answer;
         suspects.longest = suspects.longest.max(Some(began.elapsed()));

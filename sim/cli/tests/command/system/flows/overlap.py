@@ -73,6 +73,9 @@ def serve_in_turn(listener):
         answer(listener.accept()[0])
 
 
+if "starts-only-once" in SERVER:
+    while os.path.exists("/data/counter.db"):
+        pass
 with connect() as first:
     first.execute("PRAGMA journal_mode = WAL")
     first.execute("CREATE TABLE IF NOT EXISTS counter AS SELECT 1000 AS total")

@@ -62,6 +62,14 @@ fn the_same_code_fails_where_its_requests_overlap() {
 }
 
 #[test]
+fn a_confirmation_that_would_outlast_the_time_of_its_campaign_is_broken_off() {
+    let sandbox = counter();
+    sandbox.write("seedstorm.toml", file("yielding-event-loop-that-starts-only-once"));
+    let screen = sandbox.sweep("test --jobs 1 --for 12s", 2);
+    assert!(!screen.contains("FAIL") && !screen.contains("PASS"), "{screen}");
+}
+
+#[test]
 fn the_next_campaign_does_not_take_a_race_without_overlap_for_passed() {
     for (server, passed) in [("one-worker", 0), ("threads-with-a-mutex", 1)] {
         let sandbox = counter();
