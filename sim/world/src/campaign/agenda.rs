@@ -10,9 +10,6 @@ use reports::record::{Cell, Grid, Outcome, Swept};
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::atomic::Ordering;
 
-/// A job looks so many trials ahead for each job, to find one of its own steps.
-const AHEAD: usize = 3;
-
 /// What a campaign is asked beyond its [`SweepOptions`], if it has trials.
 #[derive(Clone, Debug, Default)]
 #[doc(hidden)]
@@ -43,7 +40,23 @@ pub(super) struct Progress {
     items: BTreeMap<u64, Item>,
     /// Those of the sweep that are to run, each with whether it has.
     has_run: BTreeMap<u64, bool>,
+    /// By step, the job that runs its trials.
+    owners: BTreeMap<usize, usize>,
     pub(super) swept: Swept,
+}
+
+impl Progress {
+    /// The first of the `waiting` seeds whose step no other job has begun, since that job has its snapshot and its reference
+    /// runs. When none is left, a job takes over the step that would be the last.
+    fn take_next(&mut self, job: usize, waiting: &mut Vec<u64>) -> Option<u64> {
+        let step = |seed: &u64| Some(self.items.get(seed)?.step);
+        let is_free = |seed: &u64| {
+            step(seed).is_none_or(|step| self.owners.get(&step).is_none_or(|owner| *owner == job))
+        };
+        let seed = waiting.remove(waiting.iter().position(is_free).or(waiting.len().checked_sub(1))?);
+        self.owners.extend(step(&seed).map(|step| (step, job)));
+        Some(seed)
+    }
 }
 
 impl SweepOptions {
@@ -140,19 +153,12 @@ impl Campaign<'_> {
         for (stage, seeds) in stages.into_iter().enumerate() {
             self.suspects.lock().can_wait = stage < 2;
             let (count, waiting) = (seeds.len() as u64, Mutex::new(seeds));
-            let work = |job, _| self.run_seed(patience, job, self.next_for(job, &waiting)?);
+            let next = |job| self.progress.lock().take_next(job, &mut waiting.lock());
+            let work = |job, _| self.run_seed(patience, job, next(job)?);
             self.deal(patience, (0..count, |number| number), work, take);
             self.confirm(take);
         }
         (!ends).then_some(end.max(self.wishes.next_seed))
-    }
-
-    fn next_for(&self, job: usize, waiting: &Mutex<Vec<u64>>) -> Option<u64> {
-        let (mut waiting, jobs, progress) =
-            (waiting.lock(), self.options.jobs.min(self.crew.fitting()).max(1), self.progress.lock());
-        let is_own = |seed: &u64| progress.items.get(seed).is_none_or(|it| it.step % jobs == job);
-        let place = waiting.iter().take(AHEAD * jobs).position(is_own).unwrap_or(0);
-        (place < waiting.len()).then(|| waiting.remove(place))
     }
 
     fn begin_the_agenda(&self, items: Vec<Item>, sweep: &[u64], is_own: impl Fn(u64) -> bool) {
@@ -180,8 +186,12 @@ impl Campaign<'_> {
         }
         let has_run = BTreeMap::from_iter(sweep.iter().map(|seed| (*seed, false)));
         self.tell_of_the_sweep(&has_run);
-        *self.progress.lock() =
-            Progress { items: items.into_iter().map(|it| (it.seed, it)).collect(), has_run, swept };
+        *self.progress.lock() = Progress {
+            items: items.into_iter().map(|it| (it.seed, it)).collect(),
+            has_run,
+            swept,
+            owners: BTreeMap::new(),
+        };
     }
 
     /// `grid` is what the run of the seed has made of its trial.
@@ -231,6 +241,19 @@ mod tests {
             Item { seed, fingerprint, traces, is_of_the_sweep: seed < 8, ..Item::default() }
         };
         [1, 2, 3, 4, 5, 6, 7, 8, 10, 11].into_iter().zip(trials).map(item).collect()
+    }
+
+    #[test]
+    fn a_job_keeps_to_the_steps_that_it_has_begun_until_none_of_them_is_left() {
+        let steps = [0, 1, 0, 1, 2, 0, 2, 1];
+        let items = (0..).zip(steps).map(|(seed, step)| (seed, Item { seed, step, ..Item::default() }));
+        let (mut progress, mut waiting) =
+            (Progress { items: items.collect(), ..Progress::default() }, Vec::from_iter(0..9));
+        let taken = [0, 1, 1, 1, 1, 1, 1, 1, 1, 0].map(|job| progress.take_next(job, &mut waiting));
+        assert_eq!(
+            taken,
+            [0, 1, 3, 4, 6, 7, 8, 5, 2].map(Some).into_iter().chain([None]).collect::<Vec<_>>()[..]
+        );
     }
 
     #[test]
