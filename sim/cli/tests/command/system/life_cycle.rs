@@ -23,6 +23,7 @@ fn the_example_passes_repeats_and_merges() {
 }
 
 #[test]
+#[cfg(feature = "second-tier")]
 fn a_lost_write_is_found_replayed_shrunk_and_explained() {
     let sandbox = Sandbox::new();
     sandbox.line("init", 0);
