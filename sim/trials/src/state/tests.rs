@@ -74,9 +74,9 @@ fn the_noise_that_would_explain_a_change_is_that_which_masks_it() {
     for (got, needs_all) in [(json!("pen"), false), (json!("old"), true), (Value::Null, true)] {
         let got = state(got);
         let needed = plain.noise_for(&plain.difference(&got, &usual)[0]);
-        assert_eq!(needed, Some(vec![("t prize".to_owned(), needs_all)]));
+        assert_eq!(needed, Some(vec![("db: t prize".to_owned(), needs_all)]));
         for (masks, is_whole) in [(&partly, false), (&wholly, true)] {
-            assert_eq!(Vec::from_iter(masks.noise()), [("t prize".to_owned(), is_whole)]);
+            assert_eq!(Vec::from_iter(masks.noise()), [("db: t prize".to_owned(), is_whole)]);
             assert_eq!(masks.difference(&got, &usual).is_empty(), is_whole || !needs_all);
         }
     }
@@ -158,7 +158,7 @@ fn a_learned_mask_covers_its_column_alone_and_is_named() {
     let (mut masks, row) =
         (Masks::new(&State::default(), NOW_MS), |pin: Value, total| json!({ "pin": pin, "total": total }));
     masks.learn([&table(&[row(17.into(), 5)]), &table(&[row(42.into(), 5)])]);
-    assert_eq!(Vec::from_iter(masks.names()), ["t pin"]);
+    assert_eq!(Vec::from_iter(masks.names()), ["db: t pin"]);
     assert!(!differ(&masks, &row(1.into(), 5), &row(2.into(), 5)));
     assert!(differ(&masks, &row(1.into(), 5), &row(1.into(), 6)));
     assert!(differ(&masks, &row(Value::Null, 5), &row(1.into(), 5)));
@@ -168,7 +168,7 @@ fn a_learned_mask_covers_its_column_alone_and_is_named() {
 fn a_table_whose_size_varies_is_named_as_unchecked() {
     let mut masks = Masks::new(&State::default(), NOW_MS);
     masks.learn([&table(&[]), &table(&[json!({ "tick": 1 })])]);
-    assert_eq!(Vec::from_iter(masks.unchecked()), ["t"]);
+    assert_eq!(Vec::from_iter(masks.unchecked()), ["db: t"]);
 }
 
 #[test]
@@ -191,7 +191,7 @@ fn a_column_that_counts_is_masked_under_any_name_and_a_running_total_is_not() {
     for (count, total) in [("id", "total"), ("total", "id")] {
         let row = |number: u32, sum: u32| json!({ count: number, total: sum, "same": 1 });
         let masks = counting([row(1, 30), row(2, 60)]);
-        assert_eq!(Vec::from_iter(masks.names()), [format!("t {count}")]);
+        assert_eq!(Vec::from_iter(masks.names()), [format!("db: t {count}")]);
         assert!(!differ(&masks, &row(7, 30), &row(1, 30)));
         assert!(differ(&masks, &row(1, 60), &row(1, 30)));
     }
