@@ -11,6 +11,8 @@ CACHE = Path(os.environ.get("XDG_CACHE_HOME") or Path.home() / ".cache") / "seed
 LIBRARIES = ("lib", "zlib")
 # What only scripts and plug-ins of the servers need. PostgreSQL's compiler alone would double its image.
 NEEDLESS = ("libllvm", "libperl", "libdbi", "libconfig-", "libjson-perl", "libpam-modules", "libpam-runtime")
+# What only the scripts of packages or a whole system need.
+OF_AN_INSTALLATION = ("perl", "dpkg", "debconf", "passwd", "adduser", "locales", "fonts-", "base-files", "systemd")
 
 
 def apt(program: str, arguments: list[str], directory: Path = CACHE) -> str:
@@ -35,6 +37,14 @@ def with_libraries(packages: Iterable[str]) -> set[str]:
         needed = {line.split()[-1] for line in lines if "Depends:" in line}
         new = {name for name in needed if name.startswith(LIBRARIES) and not name.startswith(NEEDLESS)} - found
     return found
+
+
+def with_dependencies(packages: Iterable[str]) -> list[str]:
+    """All that apt would install with these on an empty system."""
+    empty = ["-o", "Dir::State::status=/dev/null", "--simulate", "--no-install-recommends"]
+    lines = apt("apt-get", [*empty, "install", *packages]).splitlines()
+    names = (line.split()[1] for line in lines if line.startswith("Inst "))
+    return sorted(name for name in names if not name.startswith((*NEEDLESS, *OF_AN_INSTALLATION)))
 
 
 def archives(packages: Iterable[str]) -> list[Path]:

@@ -82,6 +82,24 @@ def of_packages(packages: Sequence[str], compression: Compression, above: Sequen
     return cached(repr((packages, above, LEFT_OUT, debian.LIBRARIES, debian.NEEDLESS)), compression, fill)
 
 
+def of_directory(recipe: str, install: Callable[[Path], None]) -> Layer:
+    """Of all that `install` puts into an empty directory. It is made again only for another `recipe`."""
+
+    def owned_by_root(member: tarfile.TarInfo) -> tarfile.TarInfo:
+        member.uid = member.gid = 0
+        return member
+
+    def fill(layer: tarfile.TarFile) -> None:
+        with tempfile.TemporaryDirectory(dir=debian.CACHE) as work:
+            root = Path(work, "root")
+            root.mkdir()
+            install(root)
+            for top in sorted(root.iterdir()):
+                layer.add(top, top.name, filter=owned_by_root)
+
+    return cached(recipe, "zstd", fill)
+
+
 def merged(name: str) -> str:
     path = name.removeprefix(".").removeprefix("/")
     return f"usr/{path}" if path.partition("/")[0] in MERGED else path

@@ -26,8 +26,9 @@ if [ ! -s "$PGDATA/PG_VERSION" ]; then
     # Only the Unix socket is open meanwhile, so `pg_isready` without a host succeeds before others can connect.
     pg_ctl start --wait --options "-c listen_addresses="
     [ "$database" = postgres ] || createdb --username "$owner" "$database"
-    for file in /docker-entrypoint-initdb.d/*.sql; do
-        [ ! -f "$file" ] || psql --username "$owner" --dbname "$database" --set ON_ERROR_STOP=1 --file "$file"
+    for file in /docker-entrypoint-initdb.d/*.sql /docker-entrypoint-initdb.d/*.sql.gz; do
+        [ -f "$file" ] || continue
+        gzip --decompress --force <"$file" | psql --username "$owner" --dbname "$database" --set ON_ERROR_STOP=1
     done
     pg_ctl stop --wait --mode fast
 fi
