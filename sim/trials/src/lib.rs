@@ -54,7 +54,7 @@ pub use rehearsal::{PAUSE, Rehearsal};
 pub use review::{Mistake, Remarks, Source};
 pub use scene::{Aim, Fault, Request, Scene};
 pub use setting::Setting;
-pub use spec::{Aims, TrialSpec};
+pub use spec::{Aims, Role, TrialSpec};
 pub use state::State;
 pub use subjects::{Subject, fingerprint};
 pub use trial::{Ending, Recording, Trial};

@@ -104,9 +104,9 @@ fn fault_for_real(setting: &Setting, scene: &Scene, seen: &Observation) -> Optio
     let can_be_found =
         seen.caught.is_none_or(|place| ![Act::Lock, Act::Callback].contains(&seen.events[place].act))
             && scene.aim.as_ref().is_none_or(|it| it.then.is_none());
-    (can_be_found && setting.prelude.lost.is_empty() && !setting.starts_anew && scene.copies == 0)
+    (can_be_found && setting.prelude.lost.is_empty() && !setting.starts_anew && scene.strain().is_none())
         .then_some(())?;
-    Some(match (scene.fault, &scene.aim) {
+    Some(match (scene.fault(), &scene.aim) {
         (Some(Fault::Hold), _) => "race",
         (Some(Fault::Outage), _) => "outage",
         (Some(Fault::LostReply), _) => "lost_reply",
@@ -114,7 +114,7 @@ fn fault_for_real(setting: &Setting, scene: &Scene, seen: &Observation) -> Optio
         (Some(Fault::Delay), _) => "hold",
         (Some(Fault::Stall), Some(_)) if scene.requests.len() == 2 => "hold",
         (Some(Fault::Repeat), None) => "none",
-        (None, _) if scene.requests.iter().any(|it| it.is_second) => "none",
+        (None, _) if scene.is_a_reference() && scene.requests.iter().any(|it| it.is_second) => "none",
         _ => return None,
     })
 }

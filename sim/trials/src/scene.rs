@@ -5,6 +5,7 @@ use seedstorm_load::walk::Edit;
 use seedstorm_protocols::pattern::is_random;
 use seedstorm_protocols::trace::Event;
 use serde::{Deserialize, Serialize};
+use std::mem::discriminant;
 use std::time::Duration;
 
 /// One request. It has no `Debug`: it may hold secrets.
@@ -105,44 +106,103 @@ impl Aim {
     }
 }
 
-/// What a lab does to the first request of a scene.
+/// What happens at the aim of a scene.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 pub enum Fault {
-    /// It is held at its aim while the second runs. Without an aim, both are sent together.
+    /// The first request is held while the second runs.
     Hold,
-    /// The server of its aim is away for a while.
+    /// The server is away for a while.
     Outage,
-    /// Its aim takes effect, and the connection breaks before the reply.
+    /// The statement takes effect, and the connection breaks before the reply.
     LostReply,
-    /// Its machine is killed before its aim.
+    /// The machine is killed before it sends the statement.
     Kill,
-    /// The power fails as soon as it is answered. The number decides what is lost.
-    PowerLoss(u64),
-    /// Replicas lag while it and the further requests follow each other at their user's pace.
-    Lag,
-    /// Its aim is held for some seconds. In a scene of service, it is held until the request has been answered.
+    /// The statement is held for some seconds. In a scene of service, it is held until the request has been answered.
     Delay,
-    /// Its aim is held while the second request runs, or else for about an hour. Without an aim nothing is held, and the
+    /// A job is held while the second request runs, or else for about an hour. Without an aim nothing is held, and the
     /// replicas of a worker do not take turns.
     Stall,
-    /// The callback that is its aim comes once more when all is done.
+    /// The aim is a callback, which comes once more when all is done.
     Repeat,
-    /// Its aim is held while the callback that has led to it comes once more.
+    /// The statement is held while the callback that has led to it comes once more.
     Overlap,
-    /// Its copies are sent at once, and held so that they overlap.
-    Crowd,
-    /// From its aim on, that server answers nothing. What it was asked meanwhile stays unanswered for good.
+    /// From here on, the server answers nothing. What it was asked meanwhile stays unanswered for good.
     Silence,
-    /// From its aim on, that server is away.
+    /// From here on, the server is away.
     Absence,
-    /// Its aim is held while that machine is asked to end.
+    /// The statement is held while its machine is asked to end.
     Stop,
-    /// Its aim is held while another instance starts.
+    /// The statement is held while another instance starts.
     Start,
-    /// Time passes before each of its copies.
-    Time,
-    /// Nothing goes wrong, and the statements of each request are counted.
-    MoreData,
+    /// The statement passes, and is only noted.
+    Watch,
+}
+
+/// How the two requests of a race meet.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+pub(crate) enum Meeting {
+    /// The first is held at its aim while the second runs. Without an aim, both are sent together.
+    Held,
+    /// The same, and then the rival gets each lock in memory that it waits for as soon as that is free.
+    FairLocks(Handover),
+    /// The calls of both are held, so that each makes one at a time.
+    InStep,
+}
+
+/// What goes wrong in a scene.
+#[derive(Clone, Default, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+pub(crate) enum SceneKind {
+    /// Nothing. The requests are sent one after the other.
+    #[default]
+    Reference,
+    Race(Meeting),
+    /// A fault hits a request, or its job.
+    Interruption(Fault),
+    /// The request is held while its machine stops, or while another starts.
+    Deploy(Fault),
+    /// The power fails as soon as the request is answered. The number decides what is lost.
+    PowerLoss(u64),
+    /// Replicas lag while the requests follow each other at their user's pace.
+    Lag,
+    /// The scene asks whether the application keeps serving, and looks at no state.
+    Strain(Strain),
+}
+
+/// How the one request of a scene of service strains the application.
+#[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+pub(crate) enum Strain {
+    /// Its copies are sent at once, and held so that they overlap.
+    Crowd { copies: usize },
+    /// Its copies are sent in turn, and each meets the fault.
+    Again { fault: Fault, copies: usize },
+    /// Its copies wait for a server that is silent or absent.
+    Unanswered { fault: Fault, copies: usize },
+    /// It is sent after each of these waits.
+    Later { waits_s: Vec<u64> },
+    /// The `writes` come first, and the statements of each request are then counted.
+    MoreData { writes: Order },
+}
+
+impl Strain {
+    /// How often the request is sent at most.
+    pub(crate) fn copies(&self) -> usize {
+        match self {
+            Strain::Crowd { copies } | Strain::Again { copies, .. } | Strain::Unanswered { copies, .. } => {
+                *copies
+            }
+            Strain::Later { .. } | Strain::MoreData { .. } => 1,
+        }
+    }
+}
+
+impl From<Fault> for SceneKind {
+    fn from(fault: Fault) -> Self {
+        match fault {
+            Fault::Hold => SceneKind::Race(Meeting::Held),
+            Fault::Stop | Fault::Start => SceneKind::Deploy(fault),
+            _ => SceneKind::Interruption(fault),
+        }
+    }
 }
 
 /// What is sent, what goes wrong, and how closely the end is looked at.
@@ -150,14 +210,15 @@ pub enum Fault {
 #[serde(default)]
 pub struct Scene {
     pub(crate) requests: Order,
-    /// A reference run has none.
-    pub(crate) fault: Option<Fault>,
+    pub(crate) kind: SceneKind,
     pub(crate) aim: Option<Aim>,
+    /// It is the control of another scene: all is the same, but for the fault.
+    pub(crate) is_spared: bool,
+    pub(crate) variation: Variation,
     /// The places of the requests that are then sent again.
     pub(crate) retries: Vec<usize>,
     /// A retry has failed whatever its status says, so the user reloads its form and tries again.
     pub(crate) insists: bool,
-    pub(crate) variation: Variation,
     pub(crate) depth: Depth,
     /// Ids that lists show and no reply has given, each with the number of its value. The reads are sent for those too.
     pub(crate) listed: Vec<(usize, String)>,
@@ -165,25 +226,13 @@ pub struct Scene {
     pub(crate) only_reads: Vec<usize>,
     /// The reads that are repeated at the end, to see in what they vary by themselves.
     pub(crate) rereads: Vec<usize>,
-    /// The first request is acknowledged whatever happens to its jobs, so it has to be done exactly once.
-    pub(crate) is_once: bool,
-    /// In a scene of service: how often the request is sent. It is 0 in any other.
-    pub(crate) copies: usize,
-    /// What is sent before that, without faults.
-    pub(crate) lead: Order,
-    /// The reads that have to be served beside it, or after it.
-    pub(crate) bystanders: Vec<usize>,
-    /// The seconds that pass before each copy.
-    pub(crate) waits_s: Vec<u64>,
-    /// In a race without an aim: the calls of both requests are held, so that each makes one at a time.
-    pub(crate) is_in_step: bool,
-    /// In a race: when the hold has ended, the rival gets each lock in memory that it waits for as soon as that is free.
-    pub(crate) handover: Option<Handover>,
-    /// It is the control of another scene: all is the same, but for the fault.
-    pub(crate) is_spared: bool,
 }
 
 impl Scene {
+    pub(crate) fn new(requests: Order, kind: impl Into<SceneKind>, aim: Option<Aim>) -> Self {
+        Scene { requests, kind: kind.into(), aim, ..Scene::default() }
+    }
+
     pub(crate) fn reference(order: &[Request], depth: Depth) -> Self {
         Scene { requests: order.to_vec(), depth, ..Scene::default() }
     }
@@ -200,12 +249,52 @@ impl Scene {
         Scene { is_spared: true, ..self.clone() }
     }
 
+    pub(crate) fn under(&self, strain: Strain) -> Self {
+        Scene { kind: SceneKind::Strain(strain), ..self.clone() }
+    }
+
+    pub(crate) fn fault(&self) -> Option<Fault> {
+        match &self.kind {
+            SceneKind::Race(_) => Some(Fault::Hold),
+            SceneKind::Interruption(fault)
+            | SceneKind::Deploy(fault)
+            | SceneKind::Strain(Strain::Again { fault, .. } | Strain::Unanswered { fault, .. }) => {
+                Some(*fault)
+            }
+            SceneKind::Strain(Strain::MoreData { .. }) => Some(Fault::Watch),
+            _ => None,
+        }
+    }
+
+    pub(crate) fn strain(&self) -> Option<&Strain> {
+        if let SceneKind::Strain(strain) = &self.kind { Some(strain) } else { None }
+    }
+
+    /// How often its request is sent at most.
+    pub(crate) fn copies(&self) -> usize {
+        self.strain().map_or(1, Strain::copies)
+    }
+
+    pub(crate) fn handover(&self) -> Option<Handover> {
+        if let SceneKind::Race(Meeting::FairLocks(handover)) = self.kind { Some(handover) } else { None }
+    }
+
+    /// Whether the same requests meet the same fault, wherever that is aimed and however often.
+    pub(crate) fn is_like(&self, other: &Scene) -> bool {
+        discriminant(&self.kind) == discriminant(&other.kind)
+            && (self.fault(), &self.requests) == (other.fault(), &other.requests)
+    }
+
+    pub(crate) fn is_a_reference(&self) -> bool {
+        self.kind == SceneKind::Reference
+    }
+
     pub(crate) fn is_a_race(&self) -> bool {
-        self.fault == Some(Fault::Hold)
+        matches!(self.kind, SceneKind::Race(_))
     }
 
     pub(crate) fn is_a_power_loss(&self) -> bool {
-        matches!(self.fault, Some(Fault::PowerLoss(_)))
+        matches!(self.kind, SceneKind::PowerLoss(_))
     }
 }
 

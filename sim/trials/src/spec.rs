@@ -13,12 +13,31 @@ pub enum Aims {
     /// Both.
     #[default]
     All,
+    /// Every statement of the step. Such a trial always sends the reads.
+    Thorough,
 }
 
 impl Aims {
     pub(crate) fn include(self, is_likely: bool) -> bool {
-        self == Aims::All || is_likely == (self == Aims::Likeliest)
+        match self {
+            Aims::Likeliest => is_likely,
+            Aims::Others => !is_likely,
+            Aims::All | Aims::Thorough => true,
+        }
     }
+}
+
+/// How sure a run has to be of the damage that it sees.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub enum Role {
+    /// It only suspects: it leaves out the dear experiments that tell damage from noise, and the restart and the day.
+    /// In the sweep it also leaves out the reads, unless `at` names the one scene that is to get them.
+    Scout,
+    /// It makes all experiments, and gives a verdict.
+    #[default]
+    Verdict,
+    /// An earlier run has seen that the damage of the scene `at` repeats and lasts.
+    Rerun,
 }
 
 /// The fields of the fault `flow_trial`.
@@ -30,18 +49,21 @@ pub struct TrialSpec {
     pub other: Option<usize>,
     /// The scene that comes first.
     pub at: Option<String>,
-    /// An earlier run has seen that the damage of that scene repeats and lasts.
-    pub is_confirmed: bool,
-    /// It aims at every statement, and always sends the reads.
-    pub is_thorough: bool,
     /// Which aims it takes.
-    #[serde(default)]
     pub aims: Aims,
+    /// What its run is for.
+    pub role: Role,
     /// The file leaves out lost replies.
-    #[serde(default)]
     pub spares_replies: bool,
-    /// It only suspects: it leaves out the dear experiments that tell damage from noise, and the restart and the day.
-    /// In the sweep it also leaves out the reads, unless `at` names the one scene that is to get them.
-    #[serde(default)]
-    pub is_scouting: bool,
+}
+
+impl TrialSpec {
+    pub(crate) fn is_thorough(&self) -> bool {
+        self.aims == Aims::Thorough
+    }
+
+    /// Whether it only suspects.
+    pub fn is_scouting(&self) -> bool {
+        self.role == Role::Scout
+    }
 }

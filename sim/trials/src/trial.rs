@@ -8,9 +8,9 @@ use crate::lab::Lab;
 use crate::observation::Observation;
 use crate::player::{Player, Users};
 use crate::recipe::Recipe;
-use crate::scene::{Depth, Fault, Scene};
+use crate::scene::{Depth, Fault, Scene, SceneKind, Strain};
 use crate::setting::Setting;
-use crate::spec::{Aims, TrialSpec};
+use crate::spec::{Aims, Role, TrialSpec};
 use reports::record::{Damage, Source};
 use seedstorm_plan::TrialKind;
 use serde::Deserialize;
@@ -52,21 +52,23 @@ pub(crate) async fn answer<L: Lab, T>(
             Err(Stop::Needs(scene)) => scene,
         };
         // The trials of a step have the same reference runs, and a confirmation needs the reads that its scout has sent.
-        let (lab, is_shared) = (player.lab, scene.fault.is_none() || scene.depth == Depth::Shown);
+        let (lab, is_shared) = (player.lab, scene.is_a_reference() || scene.depth == Depth::Shown);
         if let Some(seen) = is_shared.then(|| lab.recall(&scene)).flatten() {
             observations.add(*scene, seen);
             continue;
         }
         let played = lab.fork(async { Box::pin(player.play(&scene)).await.ok() }).await;
         let Some(seen) = played.map_err(Ending::NoFork)?.flatten() else {
-            return Err(match scene.fault {
+            return Err(match scene.kind {
                 // A system may need something on its disks that no set-up puts there.
-                None if player.setting.starts_anew => {
+                SceneKind::Reference if player.setting.starts_anew => {
                     Ending::Unchecked("the system does not start again from empty disks".into())
                 }
                 // A program may rightly give up if it has missed a month of heartbeats, or cannot get a lock.
-                Some(Fault::Time) => Ending::Unchecked("a program ends when the clocks leap".into()),
-                Some(Fault::Start) => {
+                SceneKind::Strain(Strain::Later { .. }) => {
+                    Ending::Unchecked("a program ends when the clocks leap".into())
+                }
+                SceneKind::Deploy(Fault::Start) => {
                     Ending::Unchecked("an instance does not start while it holds a lock".into())
                 }
                 _ => Ending::Trouble(scene, None),
@@ -88,7 +90,7 @@ impl TrialSpec {
     fn needs_reads(&self, setting: &Setting) -> bool {
         let is_stored = setting.are_stores_readable
             && self.steps(setting).all(|step| setting.rehearsal.is_all_stored(step));
-        !is_stored || self.is_thorough || !setting.promises.is_empty() || setting.starts_anew
+        !is_stored || self.is_thorough() || !setting.promises.is_empty() || setting.starts_anew
     }
 
     /// Where a judge begins who is to give a verdict.
@@ -133,10 +135,10 @@ impl TrialSpec {
             kinds::row(self.kind).ok_or_else(|| Stop::Unchecked("this version has no such trial".into()))?;
         let mut judge = self.first_judge(setting, observations)?;
         let mut all = (kind.scenes)(&mut judge, self)?;
-        all.retain(|it| !self.spares_replies || it.scene.fault != Some(Fault::LostReply));
+        all.retain(|it| !self.spares_replies || it.scene.fault() != Some(Fault::LostReply));
         judge.memory.aims = all.len();
         let is_wanted = |aimed: &Aimed| match &self.at {
-            Some(at) => !self.is_scouting || hide(&aimed.at) == *at,
+            Some(at) => !self.is_scouting() || hide(&aimed.at) == *at,
             None => self.aims.include(aimed.is_likely),
         };
         let mut scenes = Vec::from_iter(all.into_iter().filter(is_wanted).map(|it| (hide(&it.at), it.scene)));
@@ -152,13 +154,13 @@ impl TrialSpec {
         memory: &Memory,
     ) -> Asked<(Vec<Alarm>, Memory)> {
         let mut judge = Judge::new(setting, observations, memory.clone());
-        judge.memory.is_confirmed = self.is_confirmed && self.at.as_ref() == Some(at);
-        judge.memory.is_scouting = self.is_scouting;
+        let is_another_scene = self.role == Role::Rerun && self.at.as_ref() != Some(at);
+        judge.memory.role = if is_another_scene { Role::Verdict } else { self.role };
         let Some(kind) = kinds::row(self.kind) else { return Ok((Vec::new(), judge.memory)) };
         let is_chosen = self.at.is_some() && memory.depth == Depth::Bare;
         let mut alarms = if is_chosen { Vec::new() } else { (kind.judge)(&mut judge, scene)? };
         // A scout leaves a divergence to its campaign, which chooses one scene of each damage for the reads.
-        if is_chosen || !self.is_scouting && judge.memory.divergence.take().is_some() {
+        if is_chosen || !self.is_scouting() && judge.memory.divergence.take().is_some() {
             judge.memory.depth = self.usual_depth(setting);
             alarms = (kind.judge)(&mut judge, scene)?;
             judge.memory.depth = memory.depth;
@@ -224,14 +226,15 @@ impl<'a, L: Lab> Trial<'a, L> {
             {
                 Ok((alarms, memory)) => (self.memory = memory, alarms).1,
                 Err(Ending::Trouble(scene, _)) => {
-                    let is_own = (scene.fault, &scene.requests) == (own.fault, &own.requests);
+                    let is_own = scene.is_like(own);
                     return Ok(Ending::Trouble(scene, is_own.then(|| at.clone())));
                 }
                 Err(ending) => return Ok(ending),
             };
             self.divergences.extend(self.memory.divergence.take().map(|found| (at.clone(), found)));
             // The other aims of a job mostly show the same, and are dear. A run that refutes this one goes on to them.
-            let is_enough = spec.is_scouting && setting.is_long() && alarms.iter().any(|it| it.flaw.fails());
+            let is_enough =
+                spec.is_scouting() && setting.is_long() && alarms.iter().any(|it| it.flaw.fails());
             has_an_alarm |= !alarms.is_empty();
             for alarm in alarms {
                 let Some(mut finding) =
@@ -277,9 +280,9 @@ impl<'a, L: Lab> Trial<'a, L> {
         stacks: &mut BTreeMap<String, Option<Source>>,
     ) {
         let (seen, is_open) =
-            ((&self.player, &self.observations), finding.request.is_none() && alarm.scene.copies == 0);
+            ((&self.player, &self.observations), finding.request.is_none() && alarm.scene.strain().is_none());
         match &mut finding.damage {
-            Some(damage) if !self.spec.is_scouting => {
+            Some(damage) if !self.spec.is_scouting() => {
                 damage.sources = Box::pin(wording.sources(seen, alarm)).await
             }
             // A scout needs a stack only to tell two defects apart whose signature names no step.

@@ -217,7 +217,7 @@ impl Wiretap {
                 self.muted.1.insert(write.connection);
                 Fate::Hold
             }
-            None | Some(Fault::Repeat | Fault::MoreData) => Fate::Pass,
+            None | Some(Fault::Repeat | Fault::Watch) => Fate::Pass,
             Some(Fault::LostReply) => {
                 self.loses_its_reply = Some(write.connection);
                 Fate::Pass

@@ -4,7 +4,7 @@ use super::{WIDTH, Wording, clip, unmasked};
 use crate::judge::Alarm;
 use crate::observation::{Answer, Observation};
 use crate::rehearsal::bare;
-use crate::scene::{Fault, Scene};
+use crate::scene::{Fault, Scene, SceneKind};
 use crate::state::Change;
 use reports::record::Statement;
 use reports::story::{Line, Tone};
@@ -103,7 +103,7 @@ impl Wording<'_> {
         let Some(caught) = seen.caught else { return Vec::new() };
         let (aimed, rehearsal) = (&seen.events[caught], &self.setting.rehearsal);
         let last_ns = seen.answers.iter().map(|it| it.at_ns).fold(aimed.at_ns, u64::max);
-        let last_ns = if scene.is_once { u64::MAX } else { last_ns };
+        let last_ns = if self.setting.is_patient { u64::MAX } else { last_ns };
         let written =
             BTreeSet::from_iter(seen.events.iter().flat_map(|it| &it.statement.writes).map(|it| bare(it)));
         let damaged = &BTreeSet::from_iter(damage.changes.iter().filter_map(Change::table)) & &written;
@@ -120,7 +120,7 @@ impl Wording<'_> {
                 || seen.events.iter().filter(|other| other.shape() == it.shape()).count() > CONTEXT;
             let mut tables = it.statement.reads.iter().chain(&it.statement.writes);
             it.at_ns <= last_ns
-                && !(scene.is_once && is_routine())
+                && !(self.setting.is_patient && is_routine())
                 && !is_needless
                 && (it.statement.is_first_write && !is_narrowed
                     || it.statement.commits
@@ -155,7 +155,7 @@ impl Wording<'_> {
         );
         let mark = if is_held { String::new() } else { format!("[{}] ", self.kind.words(None)) };
         lines.push(marked(&format!("{mark}{}", self.statement(seen, caught).unwrap_or_default())));
-        if scene.handover.is_some() {
+        if scene.handover().is_some() {
             // From here on both requests run, and they may share a connection or a file.
             lines.push(Statement { request: 1, ..marked("[gets each lock that the other releases]") });
             return lines;
@@ -201,7 +201,7 @@ impl Wording<'_> {
                     Tone::Plain,
                 );
             }
-            let what = match scene.fault {
+            let what = match scene.fault() {
                 Some(Fault::Outage) => "loses its server before",
                 Some(Fault::LostReply) => "gets no reply to",
                 Some(Fault::Kill) => "is killed before",
@@ -217,14 +217,14 @@ impl Wording<'_> {
                 say(seen.released_ns, &machines[aimed.actor], "goes on with it".into(), Tone::Fault);
             }
         }
-        match scene.fault {
-            Some(Fault::PowerLoss(_)) => {
+        match scene.kind {
+            SceneKind::PowerLoss(_) => {
                 say(seen.answers[0].at_ns, "all machines", "lose power, and start again".into(), Tone::Fault)
             }
-            Some(Fault::Lag) => {
+            SceneKind::Lag => {
                 say(seen.answers[0].sent_ns, "replicas", "hear nothing for a while".into(), Tone::Fault)
             }
-            _ if scene.is_once => {
+            _ if self.setting.is_patient => {
                 say(seen.at_ns, "all machines", "have had hours for leases and retries".into(), Tone::Plain)
             }
             _ => {}

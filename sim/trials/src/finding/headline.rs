@@ -98,7 +98,7 @@ impl Wording<'_> {
         };
         let is_in_a_job = self.setting.is_patient && !self.setting.rehearsal.has_hit_the_request(seen);
         let during = if is_in_a_job { format!("in the job of {own}") } else { format!("during {own}") };
-        let one = match (self.kind, scene.fault, &all[..]) {
+        let one = match (self.kind, scene.fault(), &all[..]) {
             (TrialKind::EdgeValues, ..) => format!("{own} with `{at}`"),
             (TrialKind::JointStart, ..) => return ("Two instances that start at once".to_owned(), true),
             (TrialKind::Interleaving, ..) => {
@@ -125,8 +125,8 @@ impl Wording<'_> {
             (_, Some(Fault::Kill), _) => format!("A crash of {actor} {during}"),
             (_, Some(Fault::Stop), _) => format!("An orderly stop of {actor} {during}"),
             (_, Some(Fault::Start), _) => format!("The start of another instance {during}"),
-            (_, Some(Fault::PowerLoss(_)), _) => format!("A power loss right after the reply to {own}"),
-            (_, Some(Fault::Lag), _) => format!("A replica that lags after {own}"),
+            _ if scene.is_a_power_loss() => format!("A power loss right after the reply to {own}"),
+            (TrialKind::Lag, ..) => format!("A replica that lags after {own}"),
             (_, _, [first, second]) => format!("{second}, while the job of {first} runs,"),
             _ if aimed.is_none() => format!("The job of {own}, on all replicas at once,"),
             _ if is_in_a_job => format!("A pause of {actor} {during}"),

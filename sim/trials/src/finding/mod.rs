@@ -283,7 +283,7 @@ impl Wording<'_> {
             reference: if order.is_empty() { "nothing sent".to_owned() } else { order },
             differences: self.differences(changes),
             remarks: remarks.iter().map(|it| (self.hide)(it)).collect(),
-            fix: match alarm.scene.handover.is_some() {
+            fix: match alarm.scene.handover().is_some() {
                 true => "hold the application's lock from the read until after the write.".to_owned(),
                 false => {
                     self.in_terms_of_its_store(fix.unwrap_or_else(|| self.fix(alarm, seen, lead)), seen, lead)

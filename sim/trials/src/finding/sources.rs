@@ -142,13 +142,13 @@ impl Wording<'_> {
             let read = self.stale_read(alarm, seen, lead, all).map(|it| ("The read that goes stale", it));
             return write.into_iter().chain(read).collect();
         }
-        let is_done = |it: &&usize| match alarm.scene.fault {
+        let is_done = |it: &&usize| match alarm.scene.fault() {
             Some(Fault::Kill | Fault::Outage) => **it < caught && !(is_a_commit && is_with_it(it)),
             Some(Fault::LostReply) => **it <= caught,
             _ => true,
         };
         let done = writes.iter().find(is_done).filter(|_| lead.is_some_and(|it| it.got.is_some()));
-        let role = if matches!(alarm.scene.fault, Some(Fault::Kill | Fault::Outage | Fault::LostReply)) {
+        let role = if matches!(alarm.scene.fault(), Some(Fault::Kill | Fault::Outage | Fault::LostReply)) {
             "Where it breaks off"
         } else {
             "Where it is held"
@@ -340,7 +340,8 @@ impl Wording<'_> {
         {
             return Vec::new();
         }
-        let step = if alarm.scene.copies > 0 { alarm.scene.requests[0].step } else { self.setting.step };
+        let step =
+            if alarm.scene.strain().is_some() { alarm.scene.requests[0].step } else { self.setting.step };
         // Reads and writes may have helpers of their own.
         for writes in [false, true] {
             for (scene, event) in self.strangers((step, seen), &seen.events[wanted[0].1], writes) {

@@ -246,13 +246,13 @@ impl Wording<'_> {
         let has_two_steps = scene.requests.iter().any(|it| it.step != self.setting.step);
         let has_rows = lead.is_some_and(|it| it.table().is_some());
         match (self.kind, flaw) {
-            (_, Flaw::Stuck(_)) if scene.fault.is_none() => {
+            (_, Flaw::Stuck(_)) if scene.is_a_reference() => {
                 "check the value before it is stored, and set aside a job that keeps failing."
             }
             (_, Flaw::Stuck(_)) => {
                 "give each call a timeout, and give back connections and locks on every path."
             }
-            (TrialKind::Deploy, _) => OF_A_DEPLOY[usize::from(scene.fault == Some(Fault::Start))],
+            (TrialKind::Deploy, _) => OF_A_DEPLOY[usize::from(scene.fault() == Some(Fault::Start))],
             (TrialKind::Lag, _) => "read from the primary after a write, or wait until the replica has it.",
             (TrialKind::PowerLoss, _) => "answer only when the write is committed and synced to the disk.",
             (TrialKind::ColdCache, _) => {
@@ -292,8 +292,8 @@ impl Wording<'_> {
                 "let a job claim its work with a conditional update, and write only while that claim still holds."
             }
             _ if is_more && !scene.retries.is_empty()
-                || scene.fault == Some(Fault::LostReply)
-                || scene.is_once =>
+                || scene.fault() == Some(Fault::LostReply)
+                || self.setting.is_patient =>
             {
                 "make the writes one transaction, with an idempotency key or a unique constraint that stops a second attempt."
             }

@@ -9,6 +9,7 @@ use super::references::Lesson;
 use super::{Alarm, Asked, Damage, Flaw, Judge, NEVER_FINISHED, Seen, is_shown, is_stored, overlaps};
 use crate::rehearsal::Rehearsal;
 use crate::scene::{Depth, Order, Scene, Variation};
+use crate::spec::Role;
 use crate::state::{Change, Table};
 use seedstorm_protocols::pattern::has_digit;
 use seedstorm_protocols::trace::Act;
@@ -92,7 +93,7 @@ impl Judge<'_> {
             }
         }
         if !damage.changes.is_empty()
-            && !self.memory.is_confirmed
+            && self.memory.role != Role::Rerun
             && !self.repeats(scene, &mut damage, orders)?
         {
             let name = self.rehearsal().name(self.setting.step);

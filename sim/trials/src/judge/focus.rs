@@ -12,7 +12,7 @@ const LEAST_SAVING: u64 = 5000;
 impl<'a> Judge<'a> {
     /// The scene as this judge has it played.
     pub(super) fn in_focus(&self, scene: &Scene) -> Scene {
-        let has_reads = scene.depth > Depth::Stored && scene.copies == 0;
+        let has_reads = scene.depth > Depth::Stored && scene.strain().is_none();
         let only_reads = if has_reads { self.memory.only_reads.clone() } else { Vec::new() };
         Scene { only_reads, ..scene.clone() }
     }

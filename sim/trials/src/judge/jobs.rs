@@ -88,7 +88,7 @@ impl<'a> Judge<'a> {
         } else if !is_acknowledged {
             // A request may wait for its worker, through a broker.
             let is_an_interruption =
-                matches!(scene.fault, Some(Fault::Kill | Fault::Outage | Fault::LostReply));
+                matches!(scene.fault(), Some(Fault::Kill | Fault::Outage | Fault::LostReply));
             return if is_an_interruption { self.judge(&scene) } else { Ok(None) };
         } else if scene.depth == Depth::Bare {
             let orders = self.orders_of_jobs(&scene, seen)?;
@@ -104,7 +104,7 @@ impl<'a> Judge<'a> {
         }
         let mut words = "leaves what no order of the step and its jobs does";
         if !damage.changes.is_empty()
-            && matches!(scene.fault, Some(Fault::Hold | Fault::Repeat | Fault::Overlap))
+            && matches!(scene.fault(), Some(Fault::Hold | Fault::Repeat | Fault::Overlap))
         {
             words = "takes effect twice";
         } else if !damage.changes.is_empty() {
@@ -212,7 +212,7 @@ impl<'a> Judge<'a> {
     /// A job may come before a later request or after it, and that request may be refused.
     fn orders_of_jobs(&self, scene: &Scene, seen: Seen<'_>) -> Asked<Vec<Order>> {
         let own = Vec::from_iter(scene.requests.iter().filter(|it| !it.is_a_repetition).cloned());
-        let ([first, later], Some(Fault::Stall)) = (&own[..], scene.fault) else { return Ok(vec![own]) };
+        let ([first, later], Some(Fault::Stall)) = (&own[..], scene.fault()) else { return Ok(vec![own]) };
         let at_once = Request { leaps: 0, ..later.clone() };
         let mut all = vec![own.clone(), vec![first.clone(), Request { overtakes: true, ..at_once.clone() }]];
         if !self.reference(&all[1], scene.depth)?.answers[0].is_success {
@@ -240,7 +240,7 @@ impl<'a> Judge<'a> {
         // A state that the step has before its job begins is no news of a failure.
         let frozen = match scene.is_a_power_loss() || self.rehearsal().has_hit_the_request(&seen) {
             true => Some(Scene::reference(&scene.requests, Depth::Shown)),
-            false => scene.aim.as_ref().map(|_| Scene { fault: Some(Fault::Stall), ..scene.clone() }),
+            false => scene.aim.as_ref().map(|_| Scene { kind: Fault::Stall.into(), ..scene.clone() }),
         };
         Ok(Course {
             usual: between(self.reference(&damage.order, Depth::Shown)?, self.reference(&[], Depth::Shown)?)?,

@@ -41,8 +41,9 @@ pub(crate) use service::{MANY_COPIES, seconds};
 
 use crate::observation::Observation;
 use crate::rehearsal::Rehearsal;
-use crate::scene::{Depth, Fault, Order, Scene, Variation};
+use crate::scene::{Depth, Fault, Order, Scene, SceneKind, Variation};
 use crate::setting::Setting;
+use crate::spec::Role;
 use crate::state::{Change, Location, Source};
 use references::Lesson;
 use std::collections::BTreeSet;
@@ -150,10 +151,8 @@ pub(crate) struct Memory {
     judged: BTreeSet<(Vec<Order>, Vec<Change>)>,
     /// Differences that no read has shown: from which order of steps, where, in which columns, and whether the row is there.
     hidden: BTreeSet<(Vec<usize>, Location, Vec<String>, bool)>,
-    /// An earlier run has seen that the damage of the next scene repeats and lasts.
-    pub(crate) is_confirmed: bool,
-    /// See [`crate::TrialSpec::is_scouting`].
-    pub(crate) is_scouting: bool,
+    /// How sure it has to be of the next scene.
+    pub(crate) role: Role,
     /// What the last scene has left in the stores, if it was judged at [`Depth::Bare`].
     pub(crate) divergence: Option<Divergence>,
     /// See [`Scene::only_reads`].
@@ -242,7 +241,10 @@ impl<'a> Judge<'a> {
         let is_hidden = !marks.is_empty() && marks.is_subset(&self.memory.hidden) && !damage.order.is_empty();
         if is_hidden || !self.memory.judged.insert((orders.clone(), damage.changes.clone())) {
             return Ok(None);
-        } else if self.memory.is_scouting && scene.is_a_race() && self.is_in_a_log_that_is_read(&damage) {
+        } else if self.memory.role == Role::Scout
+            && scene.is_a_race()
+            && self.is_in_a_log_that_is_read(&damage)
+        {
             // Most races of such an application end so. They are one cause, and its confirmation sends the reads.
             return Ok(Some(Alarm { scene: first, flaw: Flaw::Lasting, damage }));
         }
@@ -301,7 +303,7 @@ impl<'a> Judge<'a> {
         let hanging =
             seen.unserved.iter().find(|(_, answer)| answer.has_timed_out || answer.status.is_none());
         let clause = match (&seen.crash_loop, hanging) {
-            (Some(machine), _) if scene.fault.is_none() => format!("{machine} ends again and again"),
+            (Some(machine), _) if scene.is_a_reference() => format!("{machine} ends again and again"),
             (_, Some((step, _))) => format!("`{}` is no longer answered", self.rehearsal().name(*step)),
             _ => return Ok(None),
         };
@@ -338,9 +340,9 @@ impl<'a> Judge<'a> {
         let (scene, seen) = self.with_listed_ids(scene)?;
         let alarm = |flaw, damage| Ok(Some(Alarm { scene: scene.clone(), flaw, damage }));
         let mut shown = self.damage(seen, (orders, Depth::Shown), &is_shown)?;
-        let restart = match scene.fault {
-            Some(Fault::Kill | Fault::Stop | Fault::Start) => Some(Variation::Restart),
-            Some(Fault::PowerLoss(_)) => Some(Variation::FullRestart),
+        let restart = match scene.kind {
+            SceneKind::Interruption(Fault::Kill) | SceneKind::Deploy(_) => Some(Variation::Restart),
+            SceneKind::PowerLoss(_) => Some(Variation::FullRestart),
             _ => None,
         };
         if let Some(restart) = restart.filter(|_| !shown.changes.is_empty()) {

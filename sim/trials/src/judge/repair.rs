@@ -7,6 +7,7 @@ use super::{
 use crate::observation::Observation;
 use crate::player::is_promised;
 use crate::scene::{Depth, Fault, Order, Request, Scene, Variation};
+use crate::spec::Role;
 use crate::state::{Change, Source, has_date, split_number};
 use seedstorm_protocols::pattern::{MASK, has_digit};
 use seedstorm_protocols::trace::Event;
@@ -154,7 +155,7 @@ impl Judge<'_> {
     /// Whether the fault has hit nothing but a call to an external machine that is no promise.
     pub(super) fn has_lost_only_a_call(&self, scene: &Scene, seen: &Observation) -> bool {
         let call = seen.caught.map(|place| Event { is_lost: false, ..seen.events[place].clone() });
-        matches!(scene.fault, Some(Fault::Outage | Fault::LostReply))
+        matches!(scene.fault(), Some(Fault::Outage | Fault::LostReply))
             && call.is_some_and(|it| {
                 it.is_external && !is_promised(&it, &self.setting.promises, &self.setting.machines)
             })
@@ -168,7 +169,7 @@ impl Judge<'_> {
         } else if self.is_given_up_later(&alarm)? {
             return Ok(Some(Alarm { flaw: Flaw::FailedJob, ..alarm }));
         }
-        if !self.memory.is_scouting {
+        if self.memory.role != Role::Scout {
             alarm.damage = self.without_chance(&alarm, orders)?;
         }
         if alarm.damage.changes.is_empty() {
@@ -183,10 +184,12 @@ impl Judge<'_> {
             .unserved
             .iter()
             .find(|(step, it)| it.status != Some(429) && usual.unserved.iter().all(|it| it.0 != *step));
-        if self.memory.is_scouting
-            || self.memory.is_confirmed && broken.is_none()
-            || self.lasts(&alarm, seen, orders)?
-        {
+        let is_taken_to_last = match self.memory.role {
+            Role::Scout => true,
+            Role::Verdict => false,
+            Role::Rerun => broken.is_none(),
+        };
+        if is_taken_to_last || self.lasts(&alarm, seen, orders)? {
             return Ok(Some(alarm));
         }
         // The system has had its time to recover from the fault.

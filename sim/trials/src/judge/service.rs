@@ -9,7 +9,7 @@ use crate::lab::Asset;
 use crate::observation::Answer;
 use crate::player::RECOVERY;
 use crate::rehearsal::{Touch, bare};
-use crate::scene::{Depth, Fault, Request, Scene, Variation};
+use crate::scene::{Depth, Request, Scene, SceneKind, Strain, Variation};
 use crate::spec::TrialSpec;
 
 /// More than the usual pools hold: ten connections in HikariCP and node-postgres, and fifteen in SQLAlchemy.
@@ -26,6 +26,13 @@ fn answer_to(all: &[(usize, Answer)], step: usize) -> Option<&Answer> {
 
 pub(crate) fn seconds(ns: u64) -> String {
     format!("{} s", (ns + 500_000_000) / 1_000_000_000)
+}
+
+impl TrialSpec {
+    /// How often a scene of service sends its request.
+    pub(crate) fn copies(&self) -> usize {
+        if self.is_thorough() { MANY_COPIES } else { COPIES }
+    }
 }
 
 impl Answer {
@@ -90,18 +97,12 @@ impl<'a> Judge<'a> {
     }
 
     /// One scene without an aim for the step, and one for each read that is tried with it.
-    pub(crate) fn strains(&self, spec: &TrialSpec, fault: Fault) -> Asked<Vec<Aimed>> {
+    pub(crate) fn strains(&self, strain: &Strain) -> Asked<Vec<Aimed>> {
         let (rehearsal, own) = (self.rehearsal(), self.setting.own());
         let fresh = self.repeatable()?;
         let aimed = |(step, is_novel): (usize, bool)| {
-            let scene = Scene {
-                requests: vec![if step == own.step { fresh.clone() } else { Request::from(step) }],
-                lead: (own.step..step).map(Request::from).collect(),
-                bystanders: rehearsal.bystanders(step, |_| true),
-                copies: if spec.is_thorough { MANY_COPIES } else { COPIES },
-                fault: Some(fault),
-                ..Scene::default()
-            };
+            let request = if step == own.step { fresh.clone() } else { Request::from(step) };
+            let scene = Scene::new(vec![request], SceneKind::Strain(strain.clone()), None);
             Aimed { at: rehearsal.name(step).to_owned(), scene, is_likely: is_novel || step == own.step }
         };
         Ok(rehearsal.tried_with(own.step).into_iter().map(aimed).collect())
@@ -161,7 +162,7 @@ impl<'a> Judge<'a> {
             // A write may fail only for coming twice, and a read for a quota.
             let sentence = format!(
                 "after {} `{name}` in turn, {effect} until the application is restarted",
-                scene.copies
+                scene.copies()
             );
             return if is_a_write || answer.is_served() { Ok(None) } else { warn("stuck-request", sentence) };
         } else if answer_to(afterwards(&scene.at(Depth::Aged))?, *step).is_some_and(Answer::is_taken_on) {

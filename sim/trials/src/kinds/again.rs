@@ -4,7 +4,7 @@ use super::{Aimed, Kind, OF_SERVICE, once};
 use crate::judge::{Alarm, Asked, Judge};
 use crate::player::WARM;
 use crate::rehearsal::Rehearsal;
-use crate::scene::{Aim, Depth, Fault, Scene};
+use crate::scene::{Aim, Depth, Fault, Scene, Strain};
 use crate::spec::TrialSpec;
 use crate::traffic::is_in_another_transaction;
 use seedstorm_protocols::trace::{Event, Peer};
@@ -54,7 +54,8 @@ fn aims(rehearsal: &Rehearsal, step: usize) -> (Vec<(usize, Fault)>, bool) {
 
 fn scenes(judge: &mut Judge<'_>, spec: &TrialSpec) -> Asked<Vec<Aimed>> {
     let (rehearsal, mut all) = (judge.rehearsal(), Vec::new());
-    for Aimed { at, scene, is_likely } in judge.strains(spec, Fault::Outage)? {
+    let again = |fault| Strain::Again { fault, copies: spec.copies() };
+    for Aimed { at, scene, is_likely } in judge.strains(&again(Fault::Outage))? {
         let step = scene.requests[0].step;
         let (aims, has_more) = aims(rehearsal, step);
         judge.memory.omissions.extend(
@@ -67,7 +68,7 @@ fn scenes(judge: &mut Judge<'_>, spec: &TrialSpec) -> Asked<Vec<Aimed>> {
                 if fault == Fault::LostReply { "no reply to " } else { "" },
                 aim.words()
             );
-            let scene = Scene { aim: Some(aim), fault: Some(fault), ..scene.clone() };
+            let scene = Scene { aim: Some(aim), ..scene.under(again(fault)) };
             all.push(Aimed { at, scene, is_likely: is_likely && rank < MOST_LIKELY });
         }
     }
@@ -80,7 +81,7 @@ pub(super) fn judge(judge: &mut Judge<'_>, scene: &Scene) -> Asked<Vec<Alarm>> {
         return Ok(Vec::new());
     };
     let hits = seen.service.hits;
-    let faults = match (scene.fault, hits) {
+    let faults = match (scene.fault(), hits) {
         (Some(Fault::LostReply), 1) => "a lost reply from".to_owned(),
         (Some(Fault::LostReply), _) => format!("{hits} lost replies from"),
         (Some(Fault::Delay), 1) => "a late answer from".to_owned(),

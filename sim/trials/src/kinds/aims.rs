@@ -28,7 +28,7 @@ pub(super) struct Standing {
 impl<'a> Judge<'a> {
     /// How many of so many aims or values a trial takes.
     pub(super) fn most(&mut self, spec: &TrialSpec, count: usize) -> usize {
-        let most = MOST_AIMS[usize::from(spec.is_thorough)];
+        let most = MOST_AIMS[usize::from(spec.is_thorough())];
         if count > most {
             self.memory
                 .omissions
@@ -58,7 +58,7 @@ impl<'a> Judge<'a> {
             Some(_) if it.act == Act::Lock => {
                 fault == Fault::Hold && rehearsal.is_a_gap_in_sqlite(events, place, spec)
             }
-            _ if spec.is_thorough => true,
+            _ if spec.is_thorough() => true,
             Some(_) if rehearsal.sqlite_of(it).is_some() => {
                 rehearsal.is_an_edge_in_sqlite(events, place, fault)
             }
@@ -88,8 +88,11 @@ impl<'a> Judge<'a> {
         let aimed = |place: usize| {
             let aim = Aim::at(events, place);
             let at = format!("{}: {}", rehearsal.name(step), aim.words());
-            let scene = Scene { requests: requests.clone(), fault: Some(fault), ..Scene::default() };
-            Aimed { at, scene: Scene { aim: Some(aim), ..scene }, is_likely: likely.contains(&place) }
+            Aimed {
+                at,
+                scene: Scene::new(requests.clone(), fault, Some(aim)),
+                is_likely: likely.contains(&place),
+            }
         };
         Ok(chosen.into_iter().map(aimed).collect())
     }
@@ -156,7 +159,7 @@ impl Rehearsal {
     fn is_a_gap_in_sqlite(&self, events: &[Event], place: usize, spec: &TrialSpec) -> bool {
         let next = events[place + 1..].iter().find(|it| it.act == Act::Lock || self.is_in_a_journal(it));
         next.is_some_and(|it| it.act != Act::Lock)
-            && (spec.is_thorough
+            && (spec.is_thorough()
                 || spec.other.is_some()
                 || events[..place].iter().any(|it| it.act == Act::Lock))
     }

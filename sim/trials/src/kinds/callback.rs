@@ -62,12 +62,12 @@ fn of_a_step(judge: &mut Judge<'_>, spec: &TrialSpec) -> Asked<Vec<Aimed>> {
     let again = Request { is_a_repetition: true, is_rival: judge.setting.has_several_targets, ..own.clone() };
     let requests =
         [own.clone()].into_iter().chain(spec.other.map(Request::from)).chain([again.clone()]).collect();
-    let scene = Scene { requests, fault: Some(Fault::Repeat), ..Scene::default() };
+    let scene = Scene::new(requests, Fault::Repeat, None);
     let mut all = vec![Aimed { at: "once more".into(), scene, is_likely: true }];
     if spec.other.is_none() {
         all.extend(judge.aimed(spec, (vec![own, again], Fault::Hold), |it| it.begins || it.commits)?);
     }
-    Ok(all.into_iter().map(|it| Aimed { scene: Scene { is_once: true, ..it.scene }, ..it }).collect())
+    Ok(all)
 }
 
 /// For any fault in what follows a request. What only the sender of a callback can cause or mend counts only if that is
@@ -79,12 +79,12 @@ pub(super) fn judge(judge: &mut Judge<'_>, scene: &Scene) -> Asked<Vec<Alarm>> {
     // A server that is away for a worker is away for the handler of a later callback too.
     let is_a_callback = |it: &&Event| it.act == Act::Callback;
     let next =
-        seen.events[caught..].iter().find(is_a_callback).filter(|_| scene.fault == Some(Fault::Outage));
+        seen.events[caught..].iter().find(is_a_callback).filter(|_| scene.fault() == Some(Fault::Outage));
     let Some(callback) = next.or(seen.events[..=caught].iter().rfind(is_a_callback)) else {
         return Ok(vec![alarm]);
     };
-    let is_doubled = matches!(scene.fault, Some(Fault::Repeat | Fault::Overlap));
-    let is_broken_off = matches!(scene.fault, Some(Fault::Kill | Fault::Outage | Fault::Stall))
+    let is_doubled = matches!(scene.fault(), Some(Fault::Repeat | Fault::Overlap));
+    let is_broken_off = matches!(scene.fault(), Some(Fault::Kill | Fault::Outage | Fault::Stall))
         && (next.is_some()
             || !is_a_worker(seen.events[caught].actor, &seen.events, &judge.rehearsal().fronts))
         && scene.requests.len() == 1;

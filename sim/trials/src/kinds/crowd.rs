@@ -3,7 +3,7 @@
 use super::{Kind, OF_SERVICE, once};
 use crate::judge::{Alarm, Asked, Judge, MANY_COPIES, seconds};
 use crate::observation::{Answer, Observation};
-use crate::scene::{Fault, Scene};
+use crate::scene::{Scene, Strain};
 use seedstorm_protocols::trace::{Act, Event};
 use std::collections::BTreeSet;
 
@@ -16,7 +16,7 @@ pub(super) const KIND: Kind = Kind {
     title: "crowd",
     lack: "the step only logs in",
     turns: |step| once(!step.is_login, 0),
-    scenes: |judge, spec| judge.strains(spec, Fault::Crowd),
+    scenes: |judge, spec| judge.strains(&Strain::Crowd { copies: spec.copies() }),
     judge,
     ..OF_SERVICE
 };
@@ -50,7 +50,7 @@ fn stampede<'o>(seen: &'o Observation, calm: &Observation) -> Option<(&'o str, [
 }
 
 fn judge(judge: &mut Judge<'_>, scene: &Scene) -> Asked<Vec<Alarm>> {
-    let (seen, name, copies) = (judge.see(scene)?, judge.name_of(scene), scene.copies);
+    let (seen, name, copies) = (judge.see(scene)?, judge.name_of(scene), scene.copies());
     let fix = "take only one connection or lock at a time, and give each wait for one a timeout.";
     if let Some(alarm) = judge.breakdown(scene, format!("{copies} `{name}` at once"), fix)? {
         return Ok(vec![alarm]);
@@ -62,7 +62,7 @@ fn judge(judge: &mut Judge<'_>, scene: &Scene) -> Asked<Vec<Alarm>> {
         let has_no_pool =
             BTreeSet::from_iter(held.map(|it| it.connection)).len() >= copies && copies < MANY_COPIES;
         return if has_no_pool {
-            self::judge(judge, &Scene { copies: MANY_COPIES, ..scene.clone() })
+            self::judge(judge, &scene.under(Strain::Crowd { copies: MANY_COPIES }))
         } else {
             Ok(Vec::new())
         };
@@ -84,7 +84,7 @@ fn judge(judge: &mut Judge<'_>, scene: &Scene) -> Asked<Vec<Alarm>> {
         ),
         // To shed load is right, and what two requests do to each other is a race.
         None if matches!(first.status, Some(429 | 503))
-            || !failed(&*judge.see(&Scene { copies: 2, ..scene.clone() })?).is_empty() =>
+            || !failed(&*judge.see(&scene.under(Strain::Crowd { copies: 2 }))?).is_empty() =>
         {
             return Ok(Vec::new());
         }

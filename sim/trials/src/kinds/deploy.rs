@@ -62,15 +62,8 @@ fn scenes(judge: &mut Judge<'_>, _: &TrialSpec) -> Asked<Vec<Aimed>> {
     let aimed = |(place, fault): (usize, Fault)| {
         let (aim, words) =
             (after_a_landmark(judge, events, place), if fault == Fault::Stop { "a stop" } else { "a start" });
-        let (at, bystanders) =
-            (format!("{words} before {}", aim.words()), rehearsal.bystanders(own.step, |_| true));
-        let scene = Scene {
-            requests: vec![own.clone()],
-            fault: Some(fault),
-            aim: Some(aim),
-            bystanders,
-            ..Scene::default()
-        };
+        let at = format!("{words} before {}", aim.words());
+        let scene = Scene::new(vec![own.clone()], fault, Some(aim));
         Aimed { at, scene, is_likely: true }
     };
     let starts = commits.rev().take(MOST_COMMITS).map(|it| (it.0, Fault::Start));
@@ -94,7 +87,7 @@ fn judge(judge: &mut Judge<'_>, scene: &Scene) -> Asked<Vec<Alarm>> {
         return Ok(alarms);
     };
     let answer = &seen.answers[0];
-    let is_dropped = scene.fault == Some(Fault::Stop) && !answer.is_served() && answer.status != Some(503);
+    let is_dropped = scene.fault() == Some(Fault::Stop) && !answer.is_served() && answer.status != Some(503);
     if is_dropped && judge.see(&scene.spared())?.answers[0].is_served() {
         let sentence =
             format!("if `{machine}` is asked to end during `{name}`, that request gets {}", answer.gist());

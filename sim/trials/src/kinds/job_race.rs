@@ -36,12 +36,7 @@ fn scenes(judge: &mut Judge<'_>, spec: &TrialSpec) -> Asked<Vec<Aimed>> {
         return Ok(all);
     }
     if spec.other.is_none() {
-        let scene = Scene {
-            requests: vec![own.clone()],
-            fault: Some(Fault::Stall),
-            is_once: true,
-            ..Scene::default()
-        };
+        let scene = Scene::new(vec![own.clone()], Fault::Stall, None);
         let has_replicas = !judge.rehearsal().echoing_replicas(own.step, true).is_empty();
         all.extend(has_replicas.then(|| Aimed { at: "all replicas at once".into(), scene, is_likely: true }));
         if tail.late_commits().count() > MOST_COMMITS {

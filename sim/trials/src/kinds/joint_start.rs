@@ -44,12 +44,7 @@ fn scenes(judge: &mut Judge<'_>, _: &TrialSpec) -> Asked<Vec<Aimed>> {
     let aimed = |number: usize| {
         let aim = Aim::at(start, places[number * (places.len() - 1) / (count - 1).max(1)]);
         let (at, is_likely) = (aim.words(), number == 0 || number + 1 == count);
-        let scene = Scene {
-            requests: requests.clone(),
-            fault: Some(Fault::Delay),
-            aim: Some(aim),
-            ..Scene::default()
-        };
+        let scene = Scene::new(requests.clone(), Fault::Delay, Some(aim));
         Aimed { at, scene, is_likely }
     };
     Ok((0..count).map(aimed).collect())

@@ -2,7 +2,7 @@
 
 use super::{Aimed, Kind, USUAL, once};
 use crate::judge::{Alarm, Asked, Flaw, Judge};
-use crate::scene::{Fault, Request, Scene, Variation};
+use crate::scene::{Request, Scene, SceneKind, Variation};
 use crate::spec::TrialSpec;
 
 pub(super) const KIND: Kind = Kind {
@@ -21,11 +21,7 @@ fn scenes(judge: &mut Judge<'_>, _: &TrialSpec) -> Asked<Vec<Aimed>> {
     let last = (step + 1..rehearsal.parts.len())
         .find(|it| rehearsal.writes(*it))
         .unwrap_or(rehearsal.parts.len() - 1);
-    let scene = Scene {
-        requests: (step..=last).map(Request::from).collect(),
-        fault: Some(Fault::Lag),
-        ..Scene::default()
-    };
+    let scene = Scene::new((step..=last).map(Request::from).collect(), SceneKind::Lag, None);
     Ok(Vec::from_iter((last > step).then(|| Aimed {
         at: "the next steps".to_owned(),
         scene,

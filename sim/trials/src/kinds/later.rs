@@ -5,7 +5,7 @@
 use super::{Aimed, Kind, OF_SERVICE, once};
 use crate::judge::{Alarm, Asked, Flaw, Judge};
 use crate::observation::Answer;
-use crate::scene::{Fault, Scene, Variation};
+use crate::scene::{Scene, Strain, Variation};
 use crate::spec::TrialSpec;
 use std::collections::BTreeSet;
 use std::time::{Duration, UNIX_EPOCH};
@@ -27,16 +27,16 @@ pub(super) const KIND: Kind = Kind {
 };
 
 /// A request that works again and again is also sent before the waits, since a program may fetch a token at its first use.
-fn scenes(judge: &mut Judge<'_>, spec: &TrialSpec) -> Asked<Vec<Aimed>> {
+fn scenes(judge: &mut Judge<'_>, _: &TrialSpec) -> Asked<Vec<Aimed>> {
     let mut all = Vec::new();
-    for Aimed { at, scene, is_likely } in judge.strains(spec, Fault::Time)? {
+    for Aimed { at, scene, is_likely } in judge.strains(&Strain::Later { waits_s: Vec::new() })? {
         let request = &scene.requests[0];
         let can_be_repeated = request.step != judge.setting.step
             || judge.reference(&[judge.setting.own(), request.clone()], judge.memory.depth)?.answers[1]
                 .is_success;
         let aimed = |words: &str, waits_s| Aimed {
             at: format!("{at}: after {words}"),
-            scene: Scene { waits_s, copies: 1, ..scene.clone() },
+            scene: scene.under(Strain::Later { waits_s }),
             is_likely,
         };
         match can_be_repeated {
@@ -48,6 +48,10 @@ fn scenes(judge: &mut Judge<'_>, spec: &TrialSpec) -> Asked<Vec<Aimed>> {
     Ok(all)
 }
 
+fn waits_s(scene: &Scene) -> &[u64] {
+    if let Some(Strain::Later { waits_s }) = scene.strain() { waits_s } else { &[] }
+}
+
 /// The columns of a reply that show the day on which the trial has begun.
 fn showing_the_first_day<'c>(judge: &Judge<'_>, answer: &'c Answer) -> BTreeSet<&'c String> {
     let day = humantime::format_rfc3339(UNIX_EPOCH + Duration::from_millis(judge.setting.now_ms)).to_string();
@@ -56,9 +60,9 @@ fn showing_the_first_day<'c>(judge: &Judge<'_>, answer: &'c Answer) -> BTreeSet<
 
 /// Rows of that day are as usual. Only a value that a restart changes was kept in a program.
 fn stale_date(judge: &Judge<'_>, scene: &Scene) -> Asked<Option<Alarm>> {
-    let last = |scene: &Scene| Ok(&judge.see(scene)?.get().service.copies[scene.waits_s.len() - 1]);
+    let last = |scene: &Scene| Ok(&judge.see(scene)?.get().service.copies[waits_s(scene).len() - 1]);
     let old = showing_the_first_day(judge, last(scene)?);
-    if old.is_empty() || !last(scene)?.is_success || scene.waits_s.last() != Some(&WAITS_S[2].0) {
+    if old.is_empty() || !last(scene)?.is_success || waits_s(scene).last() != Some(&WAITS_S[2].0) {
         return Ok(None);
     }
     let (new, name) = (last(&scene.varied(Variation::Restart))?, judge.name_of(scene));
@@ -87,7 +91,7 @@ fn fate(judge: &Judge<'_>, scene: &Scene, place: usize) -> Asked<Fate> {
         (&judge.see(scene)?.get().service, judge.rehearsal(), scene.requests[0].step);
     let (first, last) = (&seen.first_tries[place], &seen.copies[place]);
     let is_turned_away = rehearsal.is_turned_away(step, last);
-    Ok(match seen.afterwards.first().filter(|_| place + 1 == scene.waits_s.len()) {
+    Ok(match seen.afterwards.first().filter(|_| place + 1 == waits_s(scene).len()) {
         _ if last.is_success && !is_turned_away => {
             if first.is_served() {
                 Fate::Works
@@ -108,7 +112,7 @@ fn fate(judge: &Judge<'_>, scene: &Scene, place: usize) -> Asked<Fate> {
 /// meant, and kept in memory, so this only warns.
 fn stale_refusal(judge: &Judge<'_>, scene: &Scene, words: &str) -> Asked<Option<Alarm>> {
     let (place, gently, name) =
-        (scene.waits_s.len() - 1, scene.varied(Variation::Slow), judge.name_of(scene));
+        (waits_s(scene).len() - 1, scene.varied(Variation::Slow), judge.name_of(scene));
     if fate(judge, &scene.varied(Variation::Restart), place)? != Fate::Works
         || fate(judge, &gently, place)? != Fate::HasExpired
     {
@@ -124,11 +128,11 @@ fn stale_refusal(judge: &Judge<'_>, scene: &Scene, words: &str) -> Asked<Option<
 }
 
 fn judge(judge: &mut Judge<'_>, whole: &Scene) -> Asked<Vec<Alarm>> {
-    for (place, wait) in whole.waits_s.iter().enumerate() {
+    for (place, wait) in waits_s(whole).iter().enumerate() {
         let Some(rank) = WAITS_S.iter().position(|it| it.0 == *wait) else { continue };
         let (own, scene) = (
             fate(judge, whole, place)?,
-            Scene { waits_s: whole.waits_s[..=place].to_vec(), ..whole.clone() },
+            whole.under(Strain::Later { waits_s: waits_s(whole)[..=place].to_vec() }),
         );
         if own == Fate::Works || fate(judge, &whole.spared(), place)? != Fate::Works {
             continue;
@@ -138,7 +142,7 @@ fn judge(judge: &mut Judge<'_>, whole: &Scene) -> Asked<Vec<Alarm>> {
                 None => continue,
             }
         }
-        let shorter = Scene { waits_s: vec![WAITS_S[rank.saturating_sub(1)].0], ..whole.clone() };
+        let shorter = whole.under(Strain::Later { waits_s: vec![WAITS_S[rank.saturating_sub(1)].0] });
         if place == 0 && rank > 0 && !matches!(fate(judge, &shorter, 0)?, Fate::Works | Fate::HasExpired) {
             return Ok(Vec::new());
         }

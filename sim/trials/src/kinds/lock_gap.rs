@@ -5,7 +5,7 @@
 use crate::judge::{Alarm, Asked, Judge};
 use crate::observation::Observation;
 use crate::rehearsal::Rehearsal;
-use crate::scene::{Aim, Handover, Scene};
+use crate::scene::{Aim, Handover, Meeting, Scene, SceneKind};
 use seedstorm_protocols::trace::{Act, Event, FILE_READ};
 use std::time::Duration;
 
@@ -17,7 +17,8 @@ pub(super) fn search(judge: &mut Judge<'_>, race: &Scene, seen: &Observation) ->
     let (Some(aim), Some(handover)) = (&race.aim, handover_for(judge, race, seen)?) else { return Ok(None) };
     let reads = reads_before(judge, race, aim, seen)?;
     for read in reads.iter().rev().take(MOST_READS) {
-        let scene = Scene { aim: Some(read.clone()), handover: Some(handover), ..race.clone() };
+        let kind = SceneKind::Race(Meeting::FairLocks(handover));
+        let scene = Scene { kind, aim: Some(read.clone()), ..race.clone() };
         let alarm = judge.judge(&scene)?;
         if alarm.is_some() || judge.memory.divergence.is_some() {
             return Ok(alarm);

@@ -2,7 +2,7 @@
 
 use super::{Aimed, Kind, OF_SERVICE, once};
 use crate::judge::{Alarm, Asked, Judge};
-use crate::scene::{Aim, Fault, Request, Scene};
+use crate::scene::{Aim, Request, Scene, SceneKind, Strain};
 use crate::spec::TrialSpec;
 
 pub(crate) const N_PLUS_ONE: &str = "n-plus-one";
@@ -30,17 +30,9 @@ fn scenes(judge: &mut Judge<'_>, _: &TrialSpec) -> Asked<Vec<Aimed>> {
             .omissions
             .insert(format!("only {MOST_READS} reads of a step were counted with ten times the data"));
     }
-    let scene = Scene {
-        requests: reads
-            .into_iter()
-            .take(MOST_READS)
-            .map(|it| Request { is_unhurried: true, ..it.into() })
-            .collect(),
-        lead: (0..TIMES).map(|it| fresh.copy(it)).collect(),
-        copies: 1,
-        fault: Some(Fault::MoreData),
-        ..Scene::default()
-    };
+    let reads = reads.into_iter().take(MOST_READS).map(|read| Request { is_unhurried: true, ..read.into() });
+    let writes = (0..TIMES).map(|number| fresh.copy(number)).collect();
+    let scene = Scene::new(reads.collect(), SceneKind::Strain(Strain::MoreData { writes }), None);
     let has_grown = judge.see(&scene)?.service.accepted > FEWEST;
     Ok(Vec::from_iter(has_grown.then(|| Aimed {
         at: "ten times the data".to_owned(),
@@ -50,11 +42,12 @@ fn scenes(judge: &mut Judge<'_>, _: &TrialSpec) -> Asked<Vec<Aimed>> {
 }
 
 fn judge(judge: &mut Judge<'_>, scene: &Scene) -> Asked<Vec<Alarm>> {
+    let Some(Strain::MoreData { writes }) = scene.strain() else { return Ok(Vec::new()) };
     let (seen, rehearsal, mut alarms) = (judge.see(scene)?, judge.rehearsal(), Vec::new());
     for (place, counts) in
         seen.service.counts.iter().enumerate().filter(|it| it.1.values().any(|it| *it > FEWEST))
     {
-        let first = judge.see(&Scene { lead: scene.lead[..1].to_vec(), ..scene.clone() })?.get();
+        let first = judge.see(&scene.under(Strain::MoreData { writes: writes[..1].to_vec() }))?.get();
         let (few, read) = (&first.service.counts[place], &scene.requests[place]);
         let growth =
             |(shape, count): &(&String, &usize)| count.saturating_sub(few.get(*shape).copied().unwrap_or(0));

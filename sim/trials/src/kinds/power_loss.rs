@@ -2,7 +2,7 @@
 
 use super::{Aimed, Kind, USUAL, once};
 use crate::judge::{Asked, Judge};
-use crate::scene::{Depth, Fault, Scene};
+use crate::scene::{Depth, Scene, SceneKind};
 use crate::spec::TrialSpec;
 use seedstorm_plan::TrialKind;
 
@@ -25,11 +25,7 @@ pub(super) const KIND: Kind = Kind {
 };
 
 fn scenes(judge: &mut Judge<'_>, _: &TrialSpec) -> Asked<Vec<Aimed>> {
-    let scene = |luck| Scene {
-        requests: vec![judge.setting.step.into()],
-        fault: Some(Fault::PowerLoss(luck)),
-        ..Scene::default()
-    };
+    let scene = |luck| Scene::new(vec![judge.setting.step.into()], SceneKind::PowerLoss(luck), None);
     // What a store loses by its settings, it loses in one step or another. A step's own files have only its own trial.
     let has_its_own_risk =
         judge.memory.depth > Depth::Stored || judge.rehearsal().has_loose_ends(judge.setting.step);

@@ -4,7 +4,7 @@ use super::{Aimed, Kind, Turn, USUAL, lock_gap};
 use crate::judge::{Alarm, Asked, Flaw, Judge, allowed};
 use crate::observation::{Answer, Observation};
 use crate::rehearsal::Touch;
-use crate::scene::{Depth, Fault, Request, Scene, Variation};
+use crate::scene::{Depth, Fault, Meeting, Request, Scene, SceneKind, Variation};
 use crate::spec::TrialSpec;
 use crate::subjects::Subject;
 use seedstorm_protocols::pattern::{is_random, replace_words};
@@ -72,9 +72,9 @@ pub(super) fn between(judge: &mut Judge<'_>, spec: &TrialSpec, pair: [Request; 2
         );
     }
     let is_likely = all.is_empty() || !judge.rehearsal().is_heard(pair[0].step);
-    let scene = Scene { requests: pair.into(), fault: Some(Fault::Hold), ..Scene::default() };
+    let scene = Scene::new(pair.into(), Fault::Hold, None);
     // Two steps may take locks in memory in opposite orders, and make calls while they have the first.
-    let in_step = Scene { is_in_step: true, ..scene.clone() };
+    let in_step = Scene { kind: SceneKind::Race(Meeting::InStep), ..scene.clone() };
     let calls = |it: &Request| judge.rehearsal().calls(it.step).next().is_some();
     let may_deadlock = scene.requests[0].step != scene.requests[1].step && scene.requests.iter().all(calls);
     // With nothing to aim at, only chance has the two meet.
@@ -91,7 +91,7 @@ pub(super) fn between(judge: &mut Judge<'_>, spec: &TrialSpec, pair: [Request; 2
 pub(super) fn judge(judge: &mut Judge<'_>, scene: &Scene) -> Asked<Vec<Alarm>> {
     if let Some(alarm) = deadlock(judge, &scene.at(judge.memory.depth))? {
         return Ok(vec![alarm]);
-    } else if scene.is_in_step {
+    } else if scene.kind == SceneKind::Race(Meeting::InStep) {
         return Ok(Vec::new());
     }
     let (mut damage, scene) = (judge.judge(scene)?, scene.at(judge.memory.depth));

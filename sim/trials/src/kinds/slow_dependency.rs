@@ -6,7 +6,7 @@ use super::{Aimed, Kind, OF_SERVICE, again, once};
 use crate::judge::{Alarm, Asked, Judge, seconds};
 use crate::observation::Observation;
 use crate::player::{AFTERMATH, AN_HOUR};
-use crate::scene::{Aim, Fault, Scene};
+use crate::scene::{Aim, Fault, Scene, Strain};
 use crate::spec::TrialSpec;
 use seedstorm_protocols::trace::{Act, Event, Peer};
 use std::collections::BTreeSet;
@@ -27,7 +27,8 @@ pub(super) const KIND: Kind = Kind {
 
 fn scenes(judge: &mut Judge<'_>, spec: &TrialSpec) -> Asked<Vec<Aimed>> {
     let (rehearsal, mut all) = (judge.rehearsal(), Vec::new());
-    for Aimed { at, scene, is_likely } in judge.strains(spec, Fault::Silence)? {
+    let silence = Strain::Unanswered { fault: Fault::Silence, copies: spec.copies() };
+    for Aimed { at, scene, is_likely } in judge.strains(&silence)? {
         let (step, mut known) = (scene.requests[0].step, BTreeSet::new());
         let is_a_store = |peer| rehearsal.protocol_of(peer).is_some();
         // Each route of a service may have a client of its own.
@@ -36,15 +37,16 @@ fn scenes(judge: &mut Judge<'_>, spec: &TrialSpec) -> Asked<Vec<Aimed>> {
             .filter(|it| known.insert((&it.1.peer, (!is_a_store(&it.1.peer)).then(|| it.1.shape()))))
         {
             let aim = Aim::at(&rehearsal.parts[step].own, place);
-            let bystanders = rehearsal
-                .bystanders(step, |it| rehearsal.parts[it].own.iter().all(|it| it.peer != call.peer));
-            let scene = Scene { aim: Some(aim.clone()), bystanders, ..scene.clone() };
-            let alone = Scene { copies: 1, ..scene.clone() };
-            let absence = (!is_a_store(&call.peer))
-                .then(|| ("away at", Scene { fault: Some(Fault::Absence), ..alone.clone() }));
+            let scene = Scene { aim: Some(aim.clone()), ..scene.clone() };
+            let once = |fault| scene.under(Strain::Unanswered { fault, copies: 1 });
+            let alone = once(Fault::Silence);
+            let absence = (!is_a_store(&call.peer)).then(|| ("away at", once(Fault::Absence)));
             // To a proxy, the application itself is the dependency, and that says little about its code.
             let is_likely = is_likely && !rehearsal.passes_on(step, call);
-            let late = ("late answers to", Scene { fault: Some(Fault::Delay), ..scene.clone() });
+            let late = (
+                "late answers to",
+                scene.under(Strain::Again { fault: Fault::Delay, copies: spec.copies() }),
+            );
             for (words, scene) in
                 [("no answers to", scene), ("no answer to", alone), late].into_iter().chain(absence)
             {
@@ -56,7 +58,7 @@ fn scenes(judge: &mut Judge<'_>, spec: &TrialSpec) -> Asked<Vec<Aimed>> {
 }
 
 fn judge(judge: &mut Judge<'_>, scene: &Scene) -> Asked<Vec<Alarm>> {
-    if scene.fault == Some(Fault::Delay) {
+    if scene.fault() == Some(Fault::Delay) {
         return again::judge(judge, scene);
     }
     let (seen, name) = (judge.see(scene)?, judge.name_of(scene));
@@ -65,11 +67,11 @@ fn judge(judge: &mut Judge<'_>, scene: &Scene) -> Asked<Vec<Alarm>> {
     };
     let (server, is_a_store) =
         (&judge.setting.machines[*server], judge.rehearsal().protocol_of(peer).is_some());
-    if scene.copies > 1 {
+    if scene.copies() > 1 {
         return Ok(Vec::from_iter(judge_silence(judge, (scene, &seen), server, is_a_store)?));
     }
     let (answer, attempts) = (&seen.service.copies[0], &seen.service.attempts);
-    let state = if scene.fault == Some(Fault::Absence) { "is away" } else { "does not answer" };
+    let state = if scene.fault() == Some(Fault::Absence) { "is away" } else { "does not answer" };
     let (before, after) = attempts.split_at(attempts.partition_point(|it| *it <= answer.at_ns));
     let goes_on = !answer.is_success
         && after.last().is_some_and(|it| it - answer.at_ns > AFTERMATH.as_nanos() as u64 / 2);
@@ -129,7 +131,7 @@ fn judge_silence(
 /// For the scene in which a call of a job is held while its lease ends. The worker was still waiting for that call if
 /// it has done nothing meanwhile, and goes on with its next statement as soon as it is let go.
 pub(super) fn job_without_a_timeout(judge: &Judge<'_>, scene: &Scene) -> Asked<Option<Alarm>> {
-    if scene.fault != Some(Fault::Stall) || scene.requests.len() > 1 {
+    if scene.fault() != Some(Fault::Stall) || scene.requests.len() > 1 {
         return Ok(None);
     }
     let (scene, rehearsal) = (scene.at(judge.memory.depth), judge.rehearsal());

@@ -72,8 +72,8 @@ impl<'a> Judge<'a> {
             |it: &usize| *it == 0 || events[places[*it]].peer != events[places[it - 1]].peer;
         let mut order = Vec::from_iter(0..places.len());
         order.sort_by_key(|it| (!changes_servers(it), *it != 1 && it + 1 != places.len()));
-        let most = if spec.is_thorough { self.most(spec, places.len()) } else { MOST_AIMS };
-        if !spec.is_thorough && places.len() > most {
+        let most = if spec.is_thorough() { self.most(spec, places.len()) } else { MOST_AIMS };
+        if !spec.is_thorough() && places.len() > most {
             self.memory.omissions.insert(format!("a trial took only {most} of the statements of a job"));
         }
         let aimed = order.into_iter().take(most).enumerate().filter_map(|(rank, it)| {
@@ -175,13 +175,7 @@ impl Tail<'_> {
             _ => "",
         };
         let at = format!("{how}{}", aim.words());
-        let scene = Scene {
-            requests: vec![own],
-            fault: Some(fault),
-            aim: Some(aim),
-            is_once: true,
-            ..Scene::default()
-        };
+        let scene = Scene::new(vec![own], fault, Some(aim));
         Some(Aimed { at, scene, is_likely: true })
     }
 }

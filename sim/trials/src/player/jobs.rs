@@ -54,7 +54,7 @@ impl<L: Lab> Player<'_, L> {
 
     /// The replicas that wait for another in this scene.
     fn waiting_replicas(&self, scene: &Scene) -> Vec<usize> {
-        match scene.fault {
+        match scene.fault() {
             Some(Fault::Stall | Fault::Delay) => Vec::new(),
             _ => self.rehearsal.echoing_replicas(self.step, self.setting.is_patient),
         }
@@ -86,7 +86,7 @@ impl<L: Lab> Player<'_, L> {
         self.take_turns(scene);
         if time == A_MINUTE {
             // A hold of some seconds ends by itself, and any other aim is attended to at once.
-            let was_free = lab.caught().is_none() && scene.fault != Some(Fault::Delay);
+            let was_free = lab.caught().is_none() && scene.fault() != Some(Fault::Delay);
             let _ = timeout(time, until(|| was_free && lab.caught().is_some())).await;
         } else {
             seen.held_s += if lab.caught().is_some() && seen.released_ns == 0 { time.as_secs() } else { 0 };
@@ -122,7 +122,7 @@ impl<L: Lab> Player<'_, L> {
         seen: &mut Observation,
     ) -> Result<Vec<Sent>, L::Halt> {
         let (lab, mut leaps, mut all) = (self.lab, self.leaps(), Vec::<Sent>::new());
-        let waits_for_a_hold = scene.fault == Some(Fault::Stall) && scene.aim.is_some();
+        let waits_for_a_hold = scene.fault() == Some(Fault::Stall) && scene.aim.is_some();
         if scene.requests.iter().any(|it| it.overtakes) {
             lab.mute(None);
         }
@@ -160,12 +160,12 @@ impl<L: Lab> Player<'_, L> {
         mut leaps: VecDeque<Duration>,
         seen: &mut Observation,
     ) -> Result<(), L::Halt> {
-        if scene.variation == Variation::Frozen && scene.fault.is_none() {
+        if scene.variation == Variation::Frozen && scene.is_a_reference() {
             return Ok(());
         }
         let (lab, is_urgent) =
-            (self.lab, scene.fault == Some(Fault::Overlap) || scene.variation == Variation::Frozen);
-        let is_long = scene.fault == Some(Fault::Stall) && scene.requests.len() == 1;
+            (self.lab, scene.fault() == Some(Fault::Overlap) || scene.variation == Variation::Frozen);
+        let is_long = scene.fault() == Some(Fault::Stall) && scene.requests.len() == 1;
         let (mut is_open, mut leaps_to_hold) = (scene.aim.is_some(), if is_long { STALL } else { 0 });
         self.rest(is_urgent).await;
         loop {
@@ -212,7 +212,7 @@ impl<L: Lab> Player<'_, L> {
                 lab.call(call).await;
             }
         };
-        match scene.fault {
+        match scene.fault() {
             Some(Fault::Repeat) => call_back_again.await,
             Some(Fault::Overlap) => {
                 join(call_back_again, async { (sleep(2 * super::QUIET).await, release(seen)) }).await;

@@ -34,6 +34,7 @@ impl<L: Lab> Player<'_, L> {
     pub(super) async fn wait_and_send(
         &self,
         scene: &Scene,
+        waits_s: &[u64],
         walk: &mut Walk,
         seen: &mut Observation,
     ) -> Result<(), L::Halt> {
@@ -41,9 +42,9 @@ impl<L: Lab> Player<'_, L> {
         // Only the last word on a request is worth the whole wait.
         let patience =
             if scene.variation == Variation::Slow { RECOVERY.max(lab.recovery()) } else { SHORT_PATIENCE };
-        for (number, wait) in scene.waits_s.iter().enumerate() {
+        for (number, wait) in waits_s.iter().enumerate() {
             let (wait, request) = (Duration::from_secs(*wait), scene.requests[0].copy(number));
-            let is_last = number + 1 == scene.waits_s.len();
+            let is_last = number + 1 == waits_s.len();
             match scene.variation {
                 _ if scene.is_spared || wait.is_zero() => {}
                 Variation::Slow if is_last => self.pass_in_hops(wait).await,

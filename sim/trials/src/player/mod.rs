@@ -24,7 +24,7 @@ pub(crate) use strain::{AFTERMATH, RECOVERY, WARM};
 use crate::lab::{Asset, Lab};
 use crate::observation::{Answer, Observation};
 use crate::rehearsal::{PAUSE, Rehearsal};
-use crate::scene::{Depth, Fault, Request, Scene, Variation};
+use crate::scene::{Depth, Fault, Request, Scene, SceneKind, Variation};
 use crate::setting::Setting;
 use futures::future::join;
 use rt::time::{Instant, sleep, sleep_until};
@@ -113,8 +113,8 @@ impl<'a, L: Lab> Player<'a, L> {
     }
 
     pub(crate) async fn play(&self, scene: &Scene) -> Result<Observation, L::Halt> {
-        if scene.copies > 0 {
-            return Box::pin(self.strain(scene)).await;
+        if let SceneKind::Strain(strain) = &scene.kind {
+            return Box::pin(self.strain(scene, strain)).await;
         }
         // The aims of a job count the statements of that page too, and have to be the same at every depth.
         let loads_pages = scene.depth > Depth::Bare || self.setting.is_patient;
@@ -128,9 +128,9 @@ impl<'a, L: Lab> Player<'a, L> {
         let mut walk = self.prepare(scene).await?;
         let (began, starts) = (Instant::now(), lab.starts());
         lab.with_trace(|trace| trace.take());
-        lab.set_trap(scene.aim.clone().map(|aim| (aim, scene.fault.unwrap_or(Fault::Hold))));
+        lab.set_trap(scene.aim.clone().map(|aim| (aim, scene.fault().unwrap_or(Fault::Hold))));
         // To look at a step before its job, the job never begins.
-        let has_no_jobs = scene.variation == Variation::Frozen && scene.fault.is_none();
+        let has_no_jobs = scene.variation == Variation::Frozen && scene.is_a_reference();
         if has_no_jobs {
             lab.mute(None)
         } else {
@@ -221,7 +221,7 @@ impl<'a, L: Lab> Player<'a, L> {
     /// The first start, and the way from there to the step.
     async fn start_anew(&self, scene: &Scene, seen: &mut Observation) -> Result<Walk, L::Halt> {
         let mut walk = Walk::default();
-        self.lab.start_anew(scene.fault.is_some()).await?;
+        self.lab.start_anew(!scene.is_a_reference()).await?;
         self.settle(Depth::Shown).await;
         seen.ready_ns = self.lab.now_ns();
         for step in 0..self.step {
@@ -276,12 +276,12 @@ impl<'a, L: Lab> Player<'a, L> {
 
     async fn send_all(&self, scene: &Scene, walk: &Walk, seen: &mut Observation) -> Vec<Sent> {
         let (lab, mut all) = (self.lab, Vec::new());
-        match (scene.fault, &scene.requests[..]) {
-            (Some(Fault::Hold), [first, second]) => all.extend(self.race([first, second], scene, seen).await),
-            (Some(Fault::Stop | Fault::Start), _) => {
-                all.push(Box::pin(self.send_during_a_deploy(scene, seen)).await)
+        match (&scene.kind, &scene.requests[..]) {
+            (SceneKind::Race(_), [first, second]) => {
+                all.extend(self.race([first, second], scene, seen).await)
             }
-            (Some(Fault::Lag), requests) => {
+            (SceneKind::Deploy(_), _) => all.push(Box::pin(self.send_during_a_deploy(scene, seen)).await),
+            (SceneKind::Lag, requests) => {
                 let (catch_up, mut walk) =
                     ((scene.variation != Variation::NoLag).then(|| lab.lag_replicas()), walk.clone());
                 let visit = async {
@@ -296,7 +296,7 @@ impl<'a, L: Lab> Player<'a, L> {
                 })
                 .await;
             }
-            (Some(Fault::PowerLoss(luck)), [request]) => {
+            (SceneKind::PowerLoss(luck), [request]) => {
                 let mut walk = walk.clone();
                 all.push((ask(lab, request, &mut walk).await, walk));
                 lab.reseed(luck.rotate_right(8));
@@ -343,13 +343,13 @@ impl<'a, L: Lab> Player<'a, L> {
                 lab.let_pass(LEAP);
             }
         } else if scene.variation == Variation::Slow
-            || matches!(scene.fault, Some(Fault::Kill | Fault::Delay))
+            || matches!(scene.fault(), Some(Fault::Kill | Fault::Delay))
         {
             until(|| lab.caught().is_some()).await;
-            if let Some(place) = lab.caught().filter(|_| scene.fault == Some(Fault::Kill)) {
+            if let Some(place) = lab.caught().filter(|_| scene.fault() == Some(Fault::Kill)) {
                 lab.kill(&lab.with_trace(|trace| trace.events[place].clone()));
             } else {
-                sleep(if scene.fault == Some(Fault::Delay) { DELAY } else { A_LITTLE_LATER }).await;
+                sleep(if scene.fault() == Some(Fault::Delay) { DELAY } else { A_LITTLE_LATER }).await;
                 lab.release();
             }
         }

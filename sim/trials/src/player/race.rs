@@ -4,7 +4,7 @@ use super::user::until;
 use super::{Player, QUIET, Sent};
 use crate::lab::Lab;
 use crate::observation::Observation;
-use crate::scene::{Depth, Handover, Request, Scene, Variation};
+use crate::scene::{Depth, Handover, Meeting, Request, Scene, SceneKind, Variation};
 use futures::future::{OptionFuture, join};
 use rt::time::sleep;
 use seedstorm_load::walk::Walk;
@@ -34,7 +34,8 @@ impl<L: Lab> Player<'_, L> {
             self.submit_during_a_hold(second, self.sender_of(second).walk, (scene, Duration::ZERO), seen)
                 .await
         };
-        let conduct = OptionFuture::from(scene.is_in_step.then(|| self.keep_calls_in_step(scene)));
+        let is_in_step = scene.kind == SceneKind::Race(Meeting::InStep);
+        let conduct = OptionFuture::from(is_in_step.then(|| self.keep_calls_in_step(Duration::ZERO)));
         let (_, sent) = join(conduct, join(held, rival)).await;
         sent.into()
     }
@@ -53,7 +54,7 @@ impl<L: Lab> Player<'_, L> {
             sent = &mut sent => Some(sent),
             () = self.wait_for_the_rival(scene) => None,
         };
-        let is_brief = matches!(scene.handover, Some(Handover::After(_)));
+        let is_brief = matches!(scene.handover(), Some(Handover::After(_)));
         if early.is_none() && scene.variation != Variation::None && !is_brief {
             sleep(2 * QUIET).await;
         } else if early.is_some() && !longer.is_zero() {
@@ -63,7 +64,7 @@ impl<L: Lab> Player<'_, L> {
             seen.has_a_backlog = early.is_none() && self.lab.has_a_backlog();
             seen.has_a_blocked_statement = early.is_none() && self.has_a_blocked_statement();
             seen.released_ns = self.lab.now_ns();
-            if let Some(held) = self.lab.caught().filter(|_| scene.handover.is_some()) {
+            if let Some(held) = self.lab.caught().filter(|_| scene.handover().is_some()) {
                 let machine = self.lab.with_trace(|trace| trace.events[held].actor);
                 self.lab.make_locks_fair(machine, sent_ns, TIME_OF_FAIR_LOCKS);
             }
@@ -76,7 +77,7 @@ impl<L: Lab> Player<'_, L> {
     }
 
     async fn wait_for_the_rival(&self, scene: &Scene) {
-        match scene.handover {
+        match scene.handover() {
             Some(Handover::After(time)) => sleep(time).await,
             _ => self.settle(Depth::Stored).await,
         }

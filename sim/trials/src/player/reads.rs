@@ -108,7 +108,7 @@ impl<L: Lab> Player<'_, L> {
             giver.inspect(|it| walk.set(&steps[it.step], *name, id.clone()));
             walks.push(walk);
         }
-        let is_shaken = has_restarted || matches!(scene.fault, Some(Fault::Outage | Fault::LostReply));
+        let is_shaken = has_restarted || matches!(scene.fault(), Some(Fault::Outage | Fault::LostReply));
         let patience = if is_shaken { self.lab.recovery() } else { Duration::ZERO };
         let given = Vec::from_iter(scene.requests.iter().flat_map(|it| &steps[it.step].gives).copied());
         let reading = Reading { deadline: Instant::now() + patience, given };

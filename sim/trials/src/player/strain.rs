@@ -4,7 +4,7 @@ use super::user::{ask, pause_before, until};
 use super::{AN_HOUR, Player, QUIET, Sent};
 use crate::lab::Lab;
 use crate::observation::{Answer, Observation, Service};
-use crate::scene::{Depth, Fault, Request, Scene, Variation};
+use crate::scene::{Depth, Fault, Request, Scene, Strain, Variation};
 use futures::future::{join, join_all};
 use rt::time::{Instant, sleep, timeout};
 use seedstorm_load::walk::Walk;
@@ -34,39 +34,59 @@ const STARTING: Duration = Duration::from_secs(8);
 const MOST_BYSTANDERS: usize = 3;
 
 impl<L: Lab> Player<'_, L> {
-    pub(super) async fn strain(&self, scene: &Scene) -> Result<Observation, L::Halt> {
+    pub(super) async fn strain(&self, scene: &Scene, strain: &Strain) -> Result<Observation, L::Halt> {
         let (lab, starts, mut seen, mut walk) =
             (self.lab, self.lab.starts(), Observation::default(), self.walk.clone());
-        for request in &scene.lead {
+        // A read that is tried with the step comes after the steps in between.
+        let lead = match strain {
+            Strain::MoreData { writes } => writes.clone(),
+            _ => (self.step..scene.requests[0].step).map(Request::from).collect(),
+        };
+        for request in &lead {
             let answer;
             (answer, walk) = self.submit(request, self.with_its_form(request, &walk).await).await;
             seen.service.accepted += usize::from(answer.is_success);
             self.settle(Depth::Stored).await;
         }
         let mut walks = Vec::new();
-        while walks.len() < scene.copies
-            && matches!(scene.fault, Some(Fault::Crowd | Fault::Silence | Fault::Absence))
-        {
-            walks.push(self.with_its_form(&scene.requests[0], &walk).await);
+        if let Strain::Crowd { copies } | Strain::Unanswered { copies, .. } = strain {
+            for _ in 0..*copies {
+                walks.push(self.with_its_form(&scene.requests[0], &walk).await);
+            }
         }
         self.arm(scene);
-        match scene.fault {
-            Some(Fault::Time) => self.wait_and_send(scene, &mut walk, &mut seen).await?,
-            Some(Fault::MoreData) => self.count_statements(scene, &walk, &mut seen).await,
-            Some(Fault::Crowd) => self.send_a_crowd(scene, &walks, &mut seen).await,
-            Some(Fault::Silence | Fault::Absence) => self.send_in_vain(scene, &walks, &mut seen).await,
-            _ => self.send_again_and_again(scene, &walk, &mut seen).await,
+        match strain {
+            Strain::Crowd { .. } => self.send_a_crowd(scene, &walks, &mut seen).await,
+            Strain::Again { .. } => self.send_again_and_again(scene, &walk, &mut seen).await,
+            Strain::Unanswered { .. } => self.send_in_vain(scene, &walks, &mut seen).await,
+            Strain::Later { waits_s } => self.wait_and_send(scene, waits_s, &mut walk, &mut seen).await?,
+            Strain::MoreData { .. } => self.count_statements(scene, &walk, &mut seen).await,
         }
         lab.set_trap(None);
         lab.release();
-        if scene.copies > 1 {
+        if strain.copies() > 1 {
             self.await_recovery(scene, walk, &mut seen.service).await?;
         }
         // A page may be long, and only time changes what a reply says.
-        let all = seen.service.copies.iter_mut().filter(|_| scene.fault != Some(Fault::Time));
-        all.for_each(|it| it.cells.clear());
+        if !matches!(strain, Strain::Later { .. }) {
+            seen.service.copies.iter_mut().for_each(|answer| answer.cells.clear());
+        }
         seen.answers.extend(seen.service.copies.first().cloned());
         Ok(Observation { at_ns: lab.now_ns(), has_a_start: lab.starts() != starts, ..seen })
+    }
+
+    /// The reads that have to be served beside the request of a scene, or after it. Those that need a slow server may wait.
+    fn bystanders(&self, scene: &Scene, walk: &Walk) -> Vec<usize> {
+        let (parts, step) = (&self.rehearsal.parts, scene.requests[0].step);
+        let calls = &parts[step].own;
+        let is_slow = matches!(scene.fault(), Some(Fault::Silence | Fault::Absence | Fault::Delay));
+        let aim = scene.aim.as_ref().filter(|_| is_slow);
+        let slow_call = aim.and_then(|aim| (0..calls.len()).find(|place| aim.is_last_of(&calls[..=*place])));
+        let needs_it = |read: usize| {
+            slow_call.is_some_and(|place| parts[read].own.iter().any(|own| own.peer == calls[place].peer))
+        };
+        self.rehearsal
+            .bystanders(step, |read| !needs_it(read) && walk.values_for(&self.lab.steps()[read]).is_some())
     }
 
     async fn with_its_form(&self, request: &Request, walk: &Walk) -> Walk {
@@ -89,7 +109,7 @@ impl<L: Lab> Player<'_, L> {
     /// The aim counts from here.
     fn arm(&self, scene: &Scene) {
         self.lab.with_trace(|trace| trace.take());
-        self.lab.set_trap(scene.aim.clone().zip(scene.fault).filter(|_| !scene.is_spared));
+        self.lab.set_trap(scene.aim.clone().zip(scene.fault()).filter(|_| !scene.is_spared));
     }
 
     pub(super) fn keep_the_events(&self, seen: &mut Observation) {
@@ -112,16 +132,17 @@ impl<L: Lab> Player<'_, L> {
             sleep(STAGGER * number as u32).await;
             self.send_a_copy(scene, number, &walks[number]).await
         };
-        let conduct = self.keep_calls_in_step(scene);
-        (seen.service.copies, seen.released_ns) = join(join_all((0..scene.copies).map(copy)), conduct).await;
+        let conduct = self.keep_calls_in_step(STAGGER * walks.len() as u32);
+        (seen.service.copies, seen.released_ns) =
+            join(join_all((0..scene.copies()).map(copy)), conduct).await;
         self.keep_the_events(seen);
     }
 
-    /// Gives the moment at which the first calls are let go.
-    pub(super) async fn keep_calls_in_step(&self, scene: &Scene) -> u64 {
+    /// Gives the moment at which the first calls are let go. The requests take the time of `sending` to go out.
+    pub(super) async fn keep_calls_in_step(&self, sending: Duration) -> u64 {
         let lab = self.lab;
         lab.hold_calls(true);
-        sleep(GATHERING + STAGGER * scene.copies as u32).await;
+        sleep(GATHERING + sending).await;
         let released_ns = lab.now_ns();
         for tick in (0..TICKS).rev() {
             lab.hold_calls(tick > 0);
@@ -132,7 +153,7 @@ impl<L: Lab> Player<'_, L> {
 
     async fn send_again_and_again(&self, scene: &Scene, walk: &Walk, seen: &mut Observation) {
         let (lab, mut before) = (self.lab, None);
-        for number in 0..scene.copies {
+        for number in 0..scene.copies() {
             before = before.or_else(|| (number == WARM).then(|| lab.stocks()));
             lab.set_trap(None);
             let walk = self.with_its_form(&scene.requests[0], walk).await;
@@ -179,7 +200,7 @@ impl<L: Lab> Player<'_, L> {
             false => lab.attempts().len(),
         };
         let bystanders = async {
-            while sent.get() < scene.copies {
+            while sent.get() < scene.copies() {
                 let before = progress();
                 sent.set(sent.get() + 1);
                 if timeout(QUIET, until(|| scene.is_spared || progress() > before)).await.is_err() {
@@ -191,9 +212,9 @@ impl<L: Lab> Player<'_, L> {
         };
         let (copies, hits, others);
         (copies, (seen.released_ns, hits, others)) =
-            join(join_all((0..scene.copies).map(copy)), bystanders).await;
+            join(join_all((0..scene.copies()).map(copy)), bystanders).await;
         let copies = Vec::from_iter(copies.into_iter().flatten());
-        if scene.copies == 1 && (scene.is_spared || !copies[0].is_success) {
+        if scene.copies() == 1 && (scene.is_spared || !copies[0].is_success) {
             sleep(AFTERMATH).await;
         }
         self.keep_the_events(seen);
@@ -202,14 +223,13 @@ impl<L: Lab> Player<'_, L> {
     }
 
     async fn ask_bystanders(&self, scene: &Scene, walk: &Walk) -> Vec<(usize, Answer)> {
-        let sendable =
-            scene.bystanders.iter().filter(|it| walk.values_for(&self.lab.steps()[**it]).is_some());
+        let reads = self.bystanders(scene, walk);
         let one = async |step: &usize| {
             let answer =
                 ask(self.lab, &Request { is_unhurried: true, ..(*step).into() }, &mut walk.clone()).await;
             (*step, Answer { cells: Default::default(), ..answer })
         };
-        join_all(sendable.take(MOST_BYSTANDERS).map(one)).await
+        join_all(reads.iter().take(MOST_BYSTANDERS).map(one)).await
     }
 
     /// Sends the step and a bystander until they are served again, or their time is up.
@@ -232,9 +252,9 @@ impl<L: Lab> Player<'_, L> {
             self.log_in(&mut walk).await;
         }
         let deadline = Instant::now() + RECOVERY.max(lab.recovery());
-        let reads = scene.bystanders.iter().filter(|it| walk.values_for(&lab.steps()[**it]).is_some());
-        let reads = reads.take(1).map(|it| Request { is_unhurried: true, ..(*it).into() });
-        let own = Some(scene.requests[0].copy(scene.copies))
+        let reads = self.bystanders(scene, &walk).into_iter().take(1);
+        let reads = reads.map(|read| Request { is_unhurried: true, ..read.into() });
+        let own = Some(scene.requests[0].copy(scene.copies()))
             .filter(|it| walk.values_for(&lab.steps()[it.step]).is_some());
         for request in own.into_iter().chain(reads) {
             // A token of a form may work only once, and a key may keep its first answer.
@@ -267,12 +287,12 @@ impl<L: Lab> Player<'_, L> {
     /// The request is held at its aim while its machine is asked to end, or while another instance starts.
     pub(super) async fn send_during_a_deploy(&self, scene: &Scene, seen: &mut Observation) -> Sent {
         let (lab, newcomer) =
-            (self.lab, self.rehearsal.newcomer().filter(|_| scene.fault == Some(Fault::Start)));
+            (self.lab, self.rehearsal.newcomer().filter(|_| scene.fault() == Some(Fault::Start)));
         if let Some(newcomer) = newcomer {
             lab.set_trap(None);
             lab.stop_one(newcomer).await;
             lab.with_trace(|trace| trace.take());
-            lab.set_trap(scene.aim.clone().zip(scene.fault));
+            lab.set_trap(scene.aim.clone().zip(scene.fault()));
         }
         let has_started = Cell::new(false);
         let deploy = async |actor: usize| match newcomer {

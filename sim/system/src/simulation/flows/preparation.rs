@@ -18,7 +18,7 @@ use seedstorm::plan::model::Action;
 use seedstorm::plan::shortcuts::AIMS;
 use seedstorm_template::secrets::Secrets;
 use seedstorm_trials::{
-    Lab, Mistake, PAUSE, Rehearsal, Remarks, Setting, Source, TrialSpec, go_on, pause_after,
+    Aims, Lab, Mistake, PAUSE, Rehearsal, Remarks, Role, Setting, Source, TrialSpec, go_on, pause_after,
 };
 use seedstorm_workloads::Workload;
 use seedstorm_workloads::flows::Walk;
@@ -252,6 +252,32 @@ impl SimulatedLab<'_> {
         }
     }
 
+    fn spec_of(
+        &self,
+        kind: TrialKind,
+        other: Option<usize>,
+        at: Option<String>,
+        is_thorough: bool,
+    ) -> TrialSpec {
+        let stage = &self.context.stage;
+        let role = match (stage.scouts(), stage.skips_control()) {
+            (true, _) => Role::Scout,
+            (false, true) => Role::Rerun,
+            (false, false) => Role::Verdict,
+        };
+        // A verdict on one scene is given as in the second pass, without the shortcuts of the sweep.
+        let choice =
+            stage.plan().knobs.get(AIMS.name).copied().filter(|_| at.is_none() || role == Role::Scout);
+        let aims = match choice {
+            _ if is_thorough => Aims::Thorough,
+            Some(value) => CHOICES_OF_AIMS[value as usize - 1],
+            None => Aims::All,
+        };
+        let spares_replies =
+            kind != TrialKind::LostReply && !self.context.system.faults.allows_trial(TrialKind::LostReply);
+        TrialSpec { kind, other, at, aims, role, spares_replies }
+    }
+
     /// Each step that may be tried has its time in the plan, so that the runs of all trials share their beginnings.
     /// The first has its time after that of the login.
     /// `order` gives the trial once that time has come. False if there was nothing to try.
@@ -279,20 +305,7 @@ impl SimulatedLab<'_> {
                     }
                     sleep(2 * PAUSE).await;
                     self.context.stage.world().write_back_disks();
-                    let stage = &self.context.stage;
-                    let knob = stage.plan().knobs.get(AIMS.name).copied();
-                    let knob = knob.filter(|_| (at.is_none() || stage.scouts()) && !thorough);
-                    let spec = TrialSpec {
-                        kind: how,
-                        other: rival,
-                        at,
-                        is_confirmed: stage.skips_control(),
-                        is_thorough: thorough,
-                        aims: knob.map(|it| CHOICES_OF_AIMS[it as usize - 1]).unwrap_or_default(),
-                        spares_replies: how != TrialKind::LostReply
-                            && !self.context.system.faults.allows_trial(TrialKind::LostReply),
-                        is_scouting: stage.scouts(),
-                    };
+                    let spec = self.spec_of(how, rival, at, thorough);
                     let setting = Setting { step: number, now_ms: self.date_ms(), ..setting };
                     return Box::pin(self.hold_a_trial(setting, &spec, (walk, &before))).await;
                 }

@@ -154,7 +154,7 @@ impl SimulatedLab<'_> {
         let (mut trial, name) =
             (Trial::new(self, &setting, spec, users), setting.rehearsal.name(setting.step));
         let weigh = |finding: Finding| match finding.fails {
-            true if spec.is_scouting => (self.suspect(finding), false).1,
+            true if spec.is_scouting() => (self.suspect(finding), false).1,
             true => driver.unless_known(driver.violation(self.found(finding))).is_err(),
             false => (driver.warn(self.found(finding)), false).1,
         };
