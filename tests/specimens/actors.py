@@ -36,18 +36,24 @@ CORNERS = {
     "total of the day": ("atomicity", ["races", "durability", "reset_connections"]),
     "counted sleeps": ("serializability", ["interruptions", "durability"]),
     "seeded twice": ("serializability", ["interruptions", "durability"]),
+    "paused janitor": ("atomicity", ["races", "durability", "reset_connections"]),
+    "lost session": ("lost-write", ["races", "interruptions"]),
 }
+# Their visits also set these keys, which makes them long.
+LONG = ("paused janitor", "lost session")
+SWITCHES = "red green blue cyan pink gray gold".split()
 STARTS = ("seeded twice", "migrated twice")
 BUGS = JOBS | USERS | {plot: {checker} for plot, (checker, _) in CORNERS.items()}
 NAMED = "queue busy total orders users note once order rename paid overview sign_up log_in".split()
-REDIS = "redis-server --dir ${data} --protected-mode no --appendonly yes --appendfsync always"
+CACHE = "redis-server --dir ${data} --protected-mode no"
+REDIS = f"{CACHE} --appendonly yes --appendfsync always"
 
 
 def draw(seed: int) -> Spec:
     """Each pair of seeds has the next bug: the even one without it, and the odd one with it."""
     plot, names = list(BUGS)[seed // 2 % len(BUGS)], random.Random(seed // 2).sample(WORDS, len(NAMED))
     names = NAMED if plot in CORNERS else names
-    about = {"plot": plot, "bug": plot if seed % 2 else None, "store": "redis", "style": plot}
+    about = {"plot": plot, "bug": plot if seed % 2 else None, "store": "redis", "style": plot, "switches": SWITCHES}
     return about | {"names": dict(zip(NAMED, names, strict=True))}
 
 
@@ -56,12 +62,18 @@ def visit(plot: str, name: dict[str, str]) -> str:
         sent = f"body = '{json.dumps(body)}'\n" * (body is not None)
         return f'[[flow.step]]\nname = "{action}"\npath = "/{name[action]}{path}"\n{sent}{more}\n'
 
+    account, ticket = {"mail": "ann@example.test", "password": "open-sesame"}, 'headers.x-ticket = "${ticket}"'
+    switches = "".join(f"[[flow.step]]\npath = '/{key}'\nbody = '{{}}'\n" for key in SWITCHES)
+    if plot == "paused janitor":
+        return "[[flow]]\n" + switches + step("order", {}) + step("overview")
+    if plot == "lost session":
+        steps = [step("log_in", account, more='extract.ticket = "/ticket"'), step("rename", {}, more=ticket), switches]
+        return "[[flow]]\n" + "".join(steps) + step("order", {}, more=ticket) + step("overview", more=ticket)
     if plot in CORNERS:
         return "[[flow]]\n" + step("order", {}) + step("rename", {}) * (plot == "overwritten edit") + step("overview")
     if plot == "stale cache":
         return "[[flow]]\n" + step("overview") + step("order", {"amount": 30}) + step("overview")
     if plot in USERS:
-        account, ticket = {"mail": "ann@example.test", "password": "open-sesame"}, 'headers.x-ticket = "${ticket}"'
         steps = [step("sign_up", account), step("log_in", account, more='extract.ticket = "/ticket"')]
         steps += [step("rename", {}, more=ticket)] * (plot == "voucher")
         steps += [step("order", {"amount": 10 if plot == "overdraft" else 1}, more=ticket)]
@@ -74,7 +86,7 @@ def visit(plot: str, name: dict[str, str]) -> str:
 
 def system(plot: str) -> str:
     def machine(name: str, more: str) -> str:
-        script = "users" if plot in USERS else "corners" if plot in CORNERS else "jobs"
+        script = "users" if plot in USERS else "long" if plot in LONG else "corners" if plot in CORNERS else "jobs"
         command = f"/usr/bin/python3 -S -B {script}.py {name}"
         return f'[[machine]]\nname = "{name}"\ncommand = "exec {command}"\nafter = ["db"]\n{more}\n'
 
@@ -83,6 +95,10 @@ def system(plot: str) -> str:
     text += machine("api", "ready.tcp = 8080" + "\ncount = 2" * (plot in STARTS))
     if plot in ("two schedulers", "counted sleeps"):
         text += machine("scheduler", 'count = 2\nready.log = "started"')
+    elif plot == "paused janitor":
+        text += machine("scheduler", 'ready.log = "started"') + machine("worker", 'ready.log = "started"')
+    elif plot == "lost session":
+        text += f'[[machine]]\nname = "cache"\ncommand = "exec {CACHE}"\nready.tcp = 6379\n'
     elif plot not in (*USERS, "typed callback", "never recounted", "waiting time", *STARTS, "early callback"):
         text += machine("worker", 'ready.log = "started"')
     if plot in ("callback twice", "call without a key", "job after a callback", "early callback"):

@@ -183,6 +183,8 @@ pub trait Lab {
     async fn dump(&self) -> Vec<Dumped>;
     /// The paths of a machine's files, and the length and a hash of those that are `wanted`.
     fn files(&self, machine: usize, wanted: impl Fn(&str) -> bool) -> BTreeMap<String, Option<(u64, u64)>>;
+    /// The machines of the open stores that have neither routines nor views.
+    async fn stores_without_routines(&self) -> BTreeSet<usize>;
     /// Advances the counters of ids in the open stores, as inserts do that are rolled back.
     async fn burn_ids(&self);
     /// Deletes keys or a file.

@@ -129,7 +129,7 @@ impl Refusal {
 }
 
 /// What was seen of the application's service.
-#[derive(Default, Serialize, Deserialize)]
+#[derive(Clone, Default, Serialize, Deserialize)]
 pub(crate) struct Service {
     /// How many requests of the lead have succeeded.
     pub(crate) accepted: usize,
@@ -151,7 +151,7 @@ pub(crate) struct Service {
 }
 
 /// All that was seen of one scene.
-#[derive(Default, Serialize, Deserialize)]
+#[derive(Clone, Default, Serialize, Deserialize)]
 pub(crate) struct Observation {
     /// One for each request, and for each retry.
     pub(crate) answers: Vec<Answer>,

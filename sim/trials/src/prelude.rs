@@ -20,8 +20,9 @@ impl Setting {
         let kind = kinds::row(spec.kind)?;
         lab.with_trace(|trace| trace.key_names.clone_from(&self.rehearsal.key_names));
         (self.is_patient, self.starts_anew) = (kind.is_patient, kind.starts_anew);
-        // Each tick may start a large program. The second pass and a confirmation let them run.
-        if spec.is_scouting() && spec.aims == Aims::Likeliest {
+        // Each tick may start a large program. A verdict has to pause them as its scout has: their statements would
+        // change its aims.
+        if spec.aims == Aims::Likeliest {
             self.paused_schedulers = self.rehearsal.schedulers();
         }
         if kind.has_two_users {

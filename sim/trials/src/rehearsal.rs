@@ -96,7 +96,7 @@ pub(crate) struct Part {
     /// What has changed in those two times, apart from what changes without any request.
     pub(crate) changes: Footprint,
     pub(crate) late_changes: Footprint,
-    /// The files that it has made and removed again before its reply.
+    /// The files that it has made, and removed again before the next step.
     #[serde(default)]
     pub(crate) temporary_files: BTreeSet<Asset>,
 }
@@ -175,6 +175,8 @@ pub struct Rehearsal {
     pub(crate) credentials: Option<Credentials>,
     /// What the application sends by itself while it starts and in the minutes after that, if that is known.
     pub(crate) start: Option<Vec<Event>>,
+    /// As [`crate::Lab::stores_without_routines`]. There, a statement reaches only the tables that it names.
+    pub(crate) stores_without_routines: BTreeSet<usize>,
     pub(crate) second_user: Option<SecondUser>,
     /// The machines that the user's requests go to.
     pub(crate) fronts: BTreeSet<usize>,
@@ -306,11 +308,15 @@ impl Rehearsal {
             && !part.own.iter().any(|it| it.statement.is_opaque && !it.is_external)
     }
 
-    /// Whether a step is still at work after its reply, or keeps data in files whose meaning only the reads show.
+    /// Whether a step is still at work after its reply.
+    pub(crate) fn works_late(&self, step: usize) -> bool {
+        let is_work = |event: &Event| self.is_a_write(event) || event.act == Act::Receive;
+        self.parts[step].late.iter().any(|event| self.is_news(event) && is_work(event))
+    }
+
+    /// Whether it is, or keeps data in files whose meaning only the reads show.
     pub(crate) fn has_loose_ends(&self, step: usize) -> bool {
-        let part = &self.parts[step];
-        self.data_files(step).next().is_some()
-            || part.late.iter().any(|it| self.is_news(it) && (self.is_a_write(it) || it.act == Act::Receive))
+        self.works_late(step) || self.data_files(step).next().is_some()
     }
 
     /// Whether most of the steps that write add to a table, and none changes its rows: an audit log, say.

@@ -12,6 +12,13 @@ fn names_any(statement: &Statement, tables: &BTreeSet<&str>) -> bool {
 }
 
 impl Rehearsal {
+    /// A routine of the application may do anything, whatever its name. The store's own functions repair nothing.
+    fn may_call_a_routine(&self, event: &Event) -> bool {
+        let has_none =
+            matches!(event.peer, Peer::Server(machine, _) if self.stores_without_routines.contains(&machine));
+        event.statement.calls_a_function && !has_none
+    }
+
     /// `damaged` are the tables in which a scene of the step differs from its reference run.
     pub(crate) fn is_beyond_a_restart(&self, step: usize, damaged: &BTreeSet<&str>) -> bool {
         let changed = self.data_changes(&self.parts[step]).map(|(asset, _)| asset);
@@ -31,13 +38,13 @@ impl Rehearsal {
                     .iter()
                     .any(|asset| matches!(event.peer, Peer::Server(own, _) if own == asset.machine()))
         };
-        // A start that writes may be a first one, and the next may then take another course. A function may do anything.
+        // A start that writes may be a first one, and the next may then take another course.
         let is_blind = |event: &Event| {
             let statement = &event.statement;
             let asks_about_other_things = self.protocol_of(&event.peer).is_some()
                 && statement.writes.is_empty()
                 && !statement.is_opaque
-                && !statement.calls_a_function
+                && !self.may_call_a_routine(event)
                 && !names_any(statement, &tables);
             usual.contains(event.shape()) || is_with_another_store(event) || asks_about_other_things
         };
@@ -86,6 +93,18 @@ mod tests {
         for function in ["current_orders_repair()", "pg_fix()", "version(), repair()"] {
             assert!(!spares_the_restart(Some(vec![call(function)]), "settings"), "{function}");
         }
+    }
+
+    #[test]
+    fn a_function_repairs_nothing_in_a_store_without_routines() {
+        let spares_the_restart = |store: usize| {
+            let (start, stores_without_routines) =
+                (Some(vec![call("pg_try_advisory_lock(?)")]), [store].into());
+            let page = Part { own: vec![read(WEB, DATABASE, "settings")], ..Part::default() };
+            let visit = rehearsal(vec![page, step_that_adds_to("orders")]);
+            Rehearsal { start, stores_without_routines, ..visit }.is_beyond_a_restart(1, &["stock"].into())
+        };
+        assert_eq!([DATABASE, REDIS].map(spares_the_restart), [true, false]);
     }
 
     #[test]

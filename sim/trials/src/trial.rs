@@ -53,7 +53,8 @@ pub(crate) async fn answer<L: Lab, T>(
         };
         // The trials of a step have the same reference runs, and a confirmation needs the reads that its scout has sent.
         let (lab, is_shared) = (player.lab, scene.is_a_reference() || scene.depth == Depth::Shown);
-        if let Some(seen) = is_shared.then(|| lab.recall(&scene)).flatten() {
+        let narrowed = observations.narrowed_to(&scene, &player.setting.rehearsal);
+        if let Some(seen) = narrowed.or_else(|| is_shared.then(|| lab.recall(&scene))?) {
             observations.add(*scene, seen);
             continue;
         }
@@ -99,9 +100,11 @@ impl TrialSpec {
         if self.needs_reads(setting) || is_loose || setting.is_patient { Depth::Shown } else { Depth::Stored }
     }
 
-    /// The sweep begins with the stores alone, where those tell all that its steps do.
+    /// The sweep begins with the stores alone, where those tell all that its steps do. A verdict on a scene that
+    /// is named takes no such shortcut.
     fn first_depth(&self, setting: &Setting) -> Depth {
         let is_bare = self.aims == Aims::Likeliest
+            && (self.at.is_none() || self.is_scouting())
             && !kinds::is_of_service(self.kind)
             && !self.needs_reads(setting)
             && setting.rehearsal.changes_data(setting.step);

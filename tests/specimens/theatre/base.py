@@ -18,10 +18,10 @@ Body = dict[str, Any]
 Handler = Callable[[Body], tuple[int, Any]]
 
 
-def redis(*words: object) -> Any:
+def redis(*words: object, host: str = "db") -> Any:
     """Each command has a connection of its own, which waits for ever."""
     parts = [str(it).encode() for it in words]
-    with socket.create_connection(("db", 6379)) as link, link.makefile("rb") as replies:
+    with socket.create_connection((host, 6379)) as link, link.makefile("rb") as replies:
         link.sendall(b"*%d\r\n" % len(parts) + b"".join(b"$%d\r\n%s\r\n" % (len(it), it) for it in parts))
 
         def receive() -> Any:

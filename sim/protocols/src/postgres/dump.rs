@@ -18,6 +18,11 @@ const TABLES: &str = "SELECT CASE nspname WHEN 'public' THEN '' ELSE nspname || 
     ORDER BY c.oid";
 const SEQUENCES: &str = "SELECT oid FROM pg_class WHERE NOT pg_is_in_recovery() AND relpersistence <> 't' \
     AND CASE relkind WHEN 'S' THEN has_sequence_privilege(oid, 'USAGE, UPDATE') END";
+/// The server's own objects have lower ids. No query can call a trigger's function, and an immutable one of an extension
+/// in C only computes.
+const ROUTINES: &str = "SELECT 1 FROM pg_proc p JOIN pg_language l ON l.oid = prolang \
+    WHERE p.oid >= 16384 AND prorettype <> 'trigger'::regtype AND NOT (lanname = 'c' AND provolatile = 'i') \
+    UNION SELECT 1 FROM pg_class WHERE oid >= 16384 AND relkind IN ('v', 'm', 'f')";
 /// Tables without statistics look large enough to the planner for a compiler and for more processes.
 const SETTINGS: &str = "SELECT set_config(name, '0', false) FROM pg_settings WHERE name IN ('jit', 'max_parallel_workers_per_gather')";
 
@@ -53,6 +58,10 @@ impl Dump for Database {
     fn burn_ids(&mut self, count: u32) -> Reading<'_, ()> {
         let sql = format!("SELECT count(nextval(s.oid)) FROM ({SEQUENCES}) s, generate_series(1, {count})");
         Box::pin(async move { self.ask(&sql).await.map(drop) })
+    }
+
+    fn has_routines(&mut self) -> Reading<'_, bool> {
+        Box::pin(async move { Ok(!self.ask(ROUTINES).await?.is_empty()) })
     }
 
     fn likeliest_database(&mut self) -> Reading<'_, Option<String>> {

@@ -23,6 +23,11 @@ pub(crate) trait Dump: Send {
         Box::pin(async { Ok(()) })
     }
 
+    /// Whether a statement may reach tables that it does not name, through a routine or a view.
+    fn has_routines(&mut self) -> Reading<'_, bool> {
+        Box::pin(async { Ok(true) })
+    }
+
     /// The database that the application most likely uses, for a login that names none and needs one.
     fn likeliest_database(&mut self) -> Reading<'_, Option<String>> {
         Box::pin(async { Ok(None) })

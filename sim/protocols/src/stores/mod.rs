@@ -105,6 +105,14 @@ impl Store {
         .await
     }
 
+    /// Whether a statement may reach tables that it does not name, through a routine or a view. Only PostgreSQL is asked.
+    ///
+    /// # Errors
+    /// If the server fails or refuses.
+    pub async fn has_routines(&mut self) -> Result<bool, StoreError> {
+        self.run(|dump| dump.has_routines()).await
+    }
+
     /// The connection is kept only after a success, so that none is ever left in the middle of a reply.
     async fn run<T>(&mut self, job: impl Fn(&mut dyn Dump) -> Reading<'_, T>) -> Result<T, StoreError> {
         // The server may have restarted, or a table may have gone since it was listed.

@@ -94,7 +94,6 @@ async fn visit(
         tell(number, reply.as_ref());
         let (failure, cost) = (reply.as_ref().and_then(|it| it.failure.clone()), lab.calls() - calls_before);
         let changes = watch.changes(lab, &own, step.is_safe()).await;
-        let temporary_files = writes::temporary_files(lab, &own);
         if watch.has_missed_a_store && may_begin_again {
             return Err(watch.stores);
         }
@@ -124,7 +123,7 @@ async fn visit(
             cost,
             syncs,
             changes,
-            temporary_files,
+            temporary_files: writes::temporary_files(lab, own.iter().chain(&late)),
             late_changes: watch.changes(lab, &late, true).await,
             own,
             late,
@@ -150,6 +149,7 @@ async fn experiment(lab: &impl Lab, all: &mut Rehearsal, answers: &[(Answer, Wal
     casting::cast(all, answers);
     all.key_names = repetitions::find(lab, all).await;
     all.schedules = schedules::find(lab, all).await;
+    all.stores_without_routines = lab.stores_without_routines().await;
 }
 
 /// Gives the last step its late work, and then notes what needs no request. The result is what that has changed.

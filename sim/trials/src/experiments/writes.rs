@@ -150,7 +150,10 @@ impl Watch {
 }
 
 /// The files that these events have made and removed again. One that was renamed lives on.
-pub(super) fn temporary_files(lab: &impl Lab, events: &[Event]) -> BTreeSet<Asset> {
+pub(super) fn temporary_files<'e>(
+    lab: &impl Lab,
+    events: impl Iterator<Item = &'e Event>,
+) -> BTreeSet<Asset> {
     let mut acts = BTreeMap::<(usize, &str), Vec<Act>>::new();
     for event in events {
         if let Some(path) = event.file() {

@@ -109,25 +109,29 @@ impl Judge<'_> {
     }
 }
 
+fn has_keys(account: &Account) -> bool {
+    account.login.protocol.store().is_some_and(|store| store.has_keys)
+}
+
 impl Setting {
+    pub(super) fn is_in_keys(&self, change: &Change) -> bool {
+        let mut key_stores = self.rehearsal.stores.accounts.iter().filter(|account| has_keys(account));
+        key_stores.any(|account| change.location.store() == Some(&self.machines[account.machine]))
+    }
+
     fn outline<'c>(&self, change: &'c Change) -> Outline<'c> {
         let rehearsal = &self.rehearsal;
-        let has_keys =
-            |account: &&Account| account.login.protocol.store().is_some_and(|store| store.has_keys);
-        let mut key_stores = rehearsal.stores.accounts.iter().filter(has_keys);
-        let is_in_keys =
-            key_stores.any(|account| change.location.store() == Some(&self.machines[account.machine]));
         let mut statements = rehearsal.reads().flat_map(|read| &rehearsal.parts[read].own);
         let is_read = statements.any(|event| {
             rehearsal.is_news(event)
                 && event.statement.reads.iter().any(|table| Some(bare(table)) == change.table())
         });
-        let has_tables = rehearsal.stores.accounts.iter().any(|account| !has_keys(&account))
+        let has_tables = rehearsal.stores.accounts.iter().any(|account| !has_keys(account))
             || !rehearsal.stores.sqlite.is_empty();
         let is_a_cache = rehearsal.caches.iter().any(|cache| self.is_in(cache, change));
         if change.source() == Source::Files {
             Outline::File(change.wanted.is_some())
-        } else if is_a_cache || is_in_keys && has_tables && !is_read {
+        } else if is_a_cache || self.is_in_keys(change) && has_tables && !is_read {
             Outline::Keys
         } else {
             Outline::Data(&change.location, change.columns(), [change.got.is_some(), change.wanted.is_some()])

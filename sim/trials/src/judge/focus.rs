@@ -1,13 +1,36 @@
 //! Pages are dear to render, and the experiments on one damage play many scenes. So those send only the few reads that
 //! have shown it. Further reads could only show more, so a failure stands. Any other answer is sought again with all.
 
-use super::{Alarm, Asked, Judge, Seen, Stop, is_shown};
+use super::{Alarm, Asked, Judge, Observations, Seen, Stop, is_shown};
+use crate::observation::Observation;
+use crate::rehearsal::Rehearsal;
 use crate::scene::{Depth, Order, Scene};
 use crate::state::Change;
 use std::collections::{BTreeMap, BTreeSet};
 
 /// In system calls. To leave out cheaper reads does not pay for the reference runs that are played once more.
 const LEAST_SAVING: u64 = 5000;
+
+impl Observations {
+    /// What a scene with few reads would show, if it was played with all. Reads that write come last, and one may see
+    /// what another has done, so a scene with any of those has to be played.
+    pub(crate) fn narrowed_to(&self, scene: &Scene, rehearsal: &Rehearsal) -> Option<Observation> {
+        let reads = &scene.only_reads;
+        if reads.is_empty()
+            || !scene.rereads.is_empty()
+            || reads.iter().any(|read| rehearsal.parts[*read].may_write())
+        {
+            return None;
+        }
+        let mut seen = self.of(&Scene { only_reads: Vec::new(), ..scene.clone() })?.get().clone();
+        let names = Vec::from_iter(reads.iter().map(|read| rehearsal.name(*read)));
+        for other in seen.state.keep_only_the_reads(&names) {
+            seen.turned_away.remove(&other);
+        }
+        seen.unserved.retain(|(read, _)| reads.contains(read));
+        Some(seen)
+    }
+}
 
 impl<'a> Judge<'a> {
     /// The scene as this judge has it played.
@@ -67,7 +90,8 @@ impl<'a> Judge<'a> {
         Ok(Some(judge))
     }
 
-    /// Noise seldom adds or takes a whole row. Among equals, a read that is `chosen` already costs nothing.
+    /// Noise seldom adds or takes a whole row. Among equals, a read that is `chosen` already costs nothing, and
+    /// one that does not write spares the scenes that have been played.
     fn most_telling_read(&self, changes: &[Change], chosen: &BTreeSet<usize>) -> Option<usize> {
         let (rehearsal, mut has_a_row) = (self.rehearsal(), BTreeMap::<usize, bool>::new());
         for change in changes {
@@ -75,7 +99,10 @@ impl<'a> Judge<'a> {
                 *has_a_row.entry(read).or_default() |= change.is_a_row();
             }
         }
-        let rank = |read: &usize| (!has_a_row[read], !chosen.contains(read), rehearsal.parts[*read].cost);
+        let rank = |read: &usize| {
+            let part = &rehearsal.parts[*read];
+            (!has_a_row[read], !chosen.contains(read), part.may_write(), part.cost)
+        };
         has_a_row.keys().copied().min_by_key(rank)
     }
 }

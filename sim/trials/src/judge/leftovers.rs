@@ -1,9 +1,10 @@
 //! Stored differences that are worth no warning, and the experiment that tells a cache from data.
 
-use super::{Alarm, Asked, Judge, is_shown};
+use super::{Alarm, Asked, Damage, Judge, is_shown};
 use crate::lab::Asset;
 use crate::scene::{Depth, Request, Scene, Variation};
 use crate::setting::Setting;
+use crate::spec::Role;
 use crate::state::Change;
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -44,6 +45,30 @@ impl Judge<'_> {
             || self.without_noise_of_reads(lost, &orders, &damage)?.changes.is_empty())
     }
 
+    /// A power loss may take the sessions. If it has left all else that a step changes, that step is not to blame for what a user
+    /// without a session sees, so this masks that.
+    pub(super) fn allow_for_lost_sessions(&mut self, scene: &Scene, stored: &Damage) -> Asked<()> {
+        let (setting, rehearsal) = (self.setting, self.rehearsal());
+        let is_damaged = |asset: &Asset| stored.changes.iter().any(|change| setting.is_in(asset, change));
+        let sessions = &rehearsal.session_keys;
+        let mut own = rehearsal.data_changes(&rehearsal.parts[setting.step]).map(|(asset, _)| asset);
+        if !scene.is_a_power_loss()
+            || !sessions.iter().any(is_damaged)
+            || !rehearsal.changes_data(setting.step)
+            || own.any(|asset| !sessions.contains(asset) && is_damaged(asset))
+        {
+            return Ok(());
+        }
+        let (usual, losing) = (
+            Scene::reference(&scene.requests, Depth::Shown),
+            Variation::Losing(sessions.iter().cloned().collect()),
+        );
+        if self.see(&usual.varied(losing.clone()))?.is_logged_out_unlike(&*self.see(&usual)?) {
+            return Ok(());
+        }
+        self.vary(&scene.requests, Depth::Shown, losing)
+    }
+
     /// The changes that are worth a warning. Tombstones are not, nor are those of sessions, bookkeeping and caches.
     pub(super) fn without_leftovers(&mut self, alarm: &Alarm) -> Asked<Vec<Change>> {
         let (rehearsal, setting) = (self.rehearsal(), self.setting);
@@ -59,9 +84,13 @@ impl Judge<'_> {
             changes.retain(|change| !usual.iter().any(|it| change.is_a_tombstone_of(it)));
         }
         let changed = rehearsal.parts.iter().flat_map(|it| rehearsal.footprint(it)).map(|(asset, _)| asset);
-        for keys in BTreeSet::from_iter(changed.filter(|it| matches!(it, Asset::Keys(..)))) {
+        let all_keys = BTreeSet::from_iter(changed.filter(|it| matches!(it, Asset::Keys(..))));
+        // Rows earn the warning by themselves, and then a scout does not pay to find out whether to name keys too.
+        let is_a_row = |change: &Change| change.table().is_some() && !setting.is_in_keys(change);
+        let names_only_rows = self.memory.role == Role::Scout && changes.iter().any(is_a_row);
+        for keys in all_keys {
             if changes.iter().any(|it| holds(keys, it))
-                && self.can_be_lost(&alarm.scene.requests, std::slice::from_ref(keys))?
+                && (names_only_rows || self.can_be_lost(&alarm.scene.requests, std::slice::from_ref(keys))?)
             {
                 changes.retain(|it| !holds(keys, it));
             }

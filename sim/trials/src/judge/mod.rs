@@ -323,7 +323,11 @@ impl<'a> Judge<'a> {
         if let Some(flaw) = self.stuck(&scene, &seen)? {
             return Ok(Some(Alarm::new(&scene, flaw)));
         }
-        let question = |judge: &mut Self| judge.weigh_the_reads(&scene, in_doubt, orders, first);
+        let question = |judge: &mut Self| {
+            judge.allow_for_lost_sessions(&scene, first)?;
+            judge.weigh_the_reads(&scene, in_doubt, orders, first)
+        };
+        self.allow_for_lost_sessions(&scene, first)?;
         match self.failure_in_few_reads(seen, orders, question)? {
             Some(failure) => Ok(Some(failure)),
             None => question(self),
@@ -373,7 +377,14 @@ impl<'a> Judge<'a> {
         let was_stored = |it: &Change| is_stored(it) && differences.iter().any(|own| overlaps(own, it));
         let is_unseen = shown.changes.is_empty();
         let nearest = std::slice::from_ref(&shown.order);
-        let mut stored = self.nearest(seen, (&orders, Depth::Shown), &was_stored)?;
+        // Only work that goes on after a reply can have brought the stores into line with another order since then.
+        let rehearsal = self.rehearsal();
+        let works_late = scene
+            .requests
+            .iter()
+            .any(|request| rehearsal.works_late(request.step) || rehearsal.has_jobs(request.step));
+        let candidates = if is_unseen && !works_late { nearest } else { &orders };
+        let mut stored = self.nearest(seen, (candidates, Depth::Shown), &was_stored)?;
         if is_unseen && !stored.changes.is_empty() {
             stored = self.nearest(seen, (nearest, Depth::Shown), &was_stored)?;
         }

@@ -164,9 +164,11 @@ impl Judge<'_> {
     /// The alarm with the stored rows that differ, unless it is noise. It only warns if time repairs it.
     pub(super) fn confirm(&mut self, mut alarm: Alarm, orders: &[Order]) -> Asked<Option<Alarm>> {
         let seen = self.see(&alarm.scene)?;
-        if self.is_only_late(&alarm, orders, &is_shown)? {
+        // A day wakes the schedulers again and again, and the confirmation would have to pay for that once more.
+        let waits = self.memory.role != Role::Scout || self.setting.paused_schedulers.is_empty();
+        if waits && self.is_only_late(&alarm, orders, &is_shown)? {
             return Ok(None);
-        } else if self.is_given_up_later(&alarm)? {
+        } else if waits && self.is_given_up_later(&alarm)? {
             return Ok(Some(Alarm { flaw: Flaw::FailedJob, ..alarm }));
         }
         if self.memory.role != Role::Scout {
@@ -203,10 +205,12 @@ impl Judge<'_> {
         Ok(Some(Alarm { flaw: stuck.unwrap_or(Flaw::RepairedInTime), ..alarm }))
     }
 
-    /// The scene of an alarm a day later, if its damage may be a job that still waits for the end of a lease.
+    /// The scene of an alarm a day later, if its damage may be a job that still waits for the end of a lease, or
+    /// for a scheduler that was paused.
     pub(super) fn after_all_leases(&self, Alarm { scene, flaw, damage }: &Alarm) -> Asked<Option<Seen<'_>>> {
         let may_wait = match self.setting.is_patient {
-            true => *flaw == Flaw::NotOnce(NEVER_FINISHED),
+            true if *flaw == Flaw::NotOnce(NEVER_FINISHED) => true,
+            true => matches!(flaw, Flaw::NotOnce(_)) && self.may_wait_for_a_scheduler(scene, damage)?,
             false => !scene.is_a_race() && self.rehearsal().has_jobs(self.setting.step),
         };
         if !may_wait || damage.changes.is_empty() {
@@ -215,6 +219,15 @@ impl Judge<'_> {
         let (seen, later) =
             (self.see(scene)?, self.see(&scene.at(Depth::Aged).varied(Variation::NoRestart))?);
         Ok(Some(later).filter(|it| !it.is_logged_out_unlike(&seen)))
+    }
+
+    /// Whether a scheduler was paused, and the damage changes where that runs. A verdict needs that scene in any case.
+    fn may_wait_for_a_scheduler(&self, scene: &Scene, damage: &Damage) -> Asked<bool> {
+        if self.setting.paused_schedulers.is_empty() || self.memory.role != Role::Verdict {
+            return Ok(false);
+        }
+        let since = self.difference(self.see(&scene.at(Depth::Aged))?, self.see(scene)?, Depth::Aged)?;
+        Ok(since.iter().any(|change| damage.changes.iter().any(|own| overlaps(own, change))))
     }
 
     /// Whether the damage is a job that is done by then.

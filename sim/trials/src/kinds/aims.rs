@@ -115,11 +115,13 @@ impl<'a> Judge<'a> {
         let is_named =
             move |it: &Event| spec.at.as_ref().is_some_and(|at| at.contains(&format!(": {} #", it.shape())));
         let first_callback_ns = first_callback_ns(events);
-        // A fault in a worker has trials of its own, which wait for leases.
+        // A fault in a worker has trials of its own, which wait for leases. Its polls belong to no request.
         let has_jobs = fault != Fault::Hold && rehearsal.has_jobs(step);
         move |it: &Event| {
-            let is_of_a_job = has_jobs && is_a_worker(it.actor, events, &rehearsal.fronts) && !is_named(it);
-            !is_of_a_job
+            let is_a_poll = rehearsal.background.contains(it.shape());
+            let is_of_a_worker =
+                (has_jobs || is_a_poll) && is_a_worker(it.actor, events, &rehearsal.fronts) && !is_named(it);
+            !is_of_a_worker
                 && ![Act::Receive, Act::Callback].contains(&it.act)
                 && (it.at_ns <= seen.answers[0].at_ns
                     || promises_later

@@ -180,20 +180,19 @@ impl<L: Lab> Player<'_, L> {
                     self.let_go_on(scene, seen).await?;
                 }
             }
+            if scene.depth == Depth::Aged && !is_open {
+                self.pause_schedulers(false);
+            }
             let Some(time) = leaps.pop_front() else { return Ok(()) };
             self.leap(scene, (time, is_urgent && is_open), seen).await;
         }
     }
 
-    /// If the step has jobs, janitors then get their time. A scheduler that is paused otherwise runs once.
+    /// If the step has jobs, janitors then get their time.
     pub(super) async fn let_a_day_pass(&self) -> Result<(), L::Halt> {
         self.pause_schedulers(false);
         leap(self.lab, A_DAY);
         if self.setting.is_patient || self.rehearsal.has_jobs(self.step) {
-            if !self.setting.paused_schedulers.is_empty() {
-                self.settle(Depth::Shown).await;
-                self.pause_schedulers(true);
-            }
             let leaps = self.leaps().into_iter().chain([HOP; MANY_HOPS]).collect();
             self.await_jobs(&Scene::default(), leaps, &mut Observation::default()).await?;
         }

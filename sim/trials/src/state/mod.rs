@@ -55,6 +55,15 @@ impl State {
         other.0.into_iter().for_each(|(table, rows)| self.add(table, rows));
     }
 
+    /// Drops the replies to all steps but these, and gives the names of the tables that they were in.
+    pub(crate) fn keep_only_the_reads(&mut self, steps: &[&str]) -> Vec<String> {
+        let is_another =
+            |table: &Table| matches!(table, Table::Read { step, .. } if !steps.contains(&&**step));
+        let others = Vec::from_iter(self.tables().filter(|table| is_another(table)).map(Table::to_string));
+        self.0.retain(|table, _| !is_another(table));
+        others
+    }
+
     /// Every value in the lists that the reads show, with its location and its column.
     pub(crate) fn listed(&self) -> BTreeSet<(Location, String, String)> {
         let reads = self.tables().filter(|table| table.source() == Source::Read);

@@ -426,6 +426,10 @@ impl Lab for SimulatedLab<'_> {
         all
     }
 
+    async fn stores_without_routines(&self) -> BTreeSet<usize> {
+        self.find_stores_without_routines().await
+    }
+
     async fn burn_ids(&self) {
         self.burn_ids_of_stores().await;
     }

@@ -265,12 +265,9 @@ impl SimulatedLab<'_> {
             (false, true) => Role::Rerun,
             (false, false) => Role::Verdict,
         };
-        // A verdict on one scene is given as in the second pass, without the shortcuts of the sweep.
-        let choice =
-            stage.plan().knobs.get(AIMS.name).copied().filter(|_| at.is_none() || role == Role::Scout);
-        let aims = match choice {
+        let aims = match stage.plan().knobs.get(AIMS.name) {
             _ if is_thorough => Aims::Thorough,
-            Some(value) => CHOICES_OF_AIMS[value as usize - 1],
+            Some(value) => CHOICES_OF_AIMS[*value as usize - 1],
             None => Aims::All,
         };
         let spares_replies =

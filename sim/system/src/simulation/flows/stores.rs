@@ -8,6 +8,7 @@ use seedstorm_protocols::sqlite;
 use seedstorm_protocols::stores::{Contents, Dial, Socket, Store, StoreError, Table, passwords_in};
 use seedstorm_protocols::trace::{Account, Listener};
 use seedstorm_trials::{Asset, Dumped, Lab, Whereabouts};
+use std::collections::BTreeSet;
 use std::net::{IpAddr, Ipv4Addr};
 use std::path::Path;
 use std::time::Duration;
@@ -201,6 +202,24 @@ impl SimulatedLab<'_> {
             Dumped { machine, has_keys, tables: tables.map_err(|error| error.to_string()) }
         };
         all.into_iter().map(dumped).collect()
+    }
+
+    pub(super) async fn find_stores_without_routines(&self) -> BTreeSet<usize> {
+        let mut servers = std::mem::take(&mut self.stores.borrow_mut().servers);
+        let mut plain = Vec::new();
+        for server in &mut servers {
+            if self.with_store(server, |store| Box::pin(store.has_routines())).await == Ok(false) {
+                plain.push(server.0.machine);
+            }
+        }
+        let mut stores = self.stores.borrow_mut();
+        stores.servers = servers;
+        // A machine may have further databases, which have routines or could not be opened.
+        let is_whole = |machine: &usize| {
+            let known = stores.known.accounts.iter().filter(|account| account.machine == *machine);
+            known.count() == plain.iter().filter(|other| *other == machine).count()
+        };
+        plain.iter().copied().filter(is_whole).collect()
     }
 
     pub(super) async fn burn_ids_of_stores(&self) {

@@ -1,0 +1,88 @@
+"""Applications whose visits are long enough for the shortcuts of the sweep, which must change no verdict."""
+
+import json
+import secrets
+import sys
+import time
+
+from base import BUG, PLOT, SPEC, Body, Handler, atomically, insist, redis, serve
+
+EDIT = """local doc = cjson.decode(r('GET', KEYS[1]) or '{}'); doc[ARGV[1]] = ARGV[2]
+    r('SET', KEYS[1], cjson.encode(doc)); if ARGV[3] then r('LPUSH', KEYS[2], 1) end"""
+SESSIONS = "cache"
+
+
+def edit(*words: str) -> None:
+    atomically(EDIT, ["doc", "jobs"], *words)
+
+
+def document() -> Body:
+    fields: Body = json.loads(redis("GET", "doc") or "{}")
+    return fields
+
+
+def setter(key: str) -> Handler:
+    return lambda _: (200, {"reply": redis("SET", key, "on")})
+
+
+def order_a_job(_: Body) -> tuple[int, Body]:
+    edit("state", "pending", "with a job")
+    return 202, {}
+
+
+def work() -> None:
+    """A job that it has taken is lost with it."""
+    if redis("BRPOP", "jobs", 5):
+        edit("state", "paid")
+
+
+def tick() -> None:
+    """It sends the same statement as a job does. Its janitor needs two ticks to queue a lost job again."""
+    time.sleep(1800)
+    edit("checked", "yes")
+    if not BUG and document().get("state") == "pending" and redis("INCR", "overdue") > 1:
+        edit("state", "pending", "with a job")
+
+
+def log_in(_: Body) -> tuple[int, Body]:
+    ticket = secrets.token_hex(16)
+    redis("HSET", f"session:{ticket}", "views", 0, host=SESSIONS)
+    redis("SET", "newest", "ann", host=SESSIONS)
+    return 200, {"ticket": ticket}
+
+
+def with_a_session(handler: Handler) -> Handler:
+    def guarded(body: Body) -> tuple[int, object]:
+        body["session"] = f"session:{body['user']}"
+        return handler(body) if redis("EXISTS", body["session"], host=SESSIONS) else (401, {})
+
+    return guarded
+
+
+def draft(body: Body) -> tuple[int, Body]:
+    redis("HSET", body["session"], "draft", "lamp", host=SESSIONS)
+    return 200, {}
+
+
+def order_at_once(_: Body) -> tuple[int, Body]:
+    redis("SET", "state", "paid", host=SESSIONS if BUG else "db")
+    return 200, {}
+
+
+def show_the_session(body: Body) -> tuple[int, Body]:
+    redis("HINCRBY", body["session"], "views", 1, host=SESSIONS)
+    state = redis("GET", "state", host=SESSIONS if BUG else "db")
+    return 200, {"state": state, "draft": redis("HGET", body["session"], "draft", host=SESSIONS)}
+
+
+if sys.argv[1] == "api":
+    routes = {f"POST {key}": setter(key) for key in SPEC["switches"]}
+    if PLOT == "paused janitor":
+        routes |= {"POST order": order_a_job, "GET overview": lambda _: (200, document())}
+    else:
+        guarded: dict[str, Handler] = {"POST rename": draft, "POST order": order_at_once, "GET overview": show_the_session}
+        routes |= {route: with_a_session(handler) for route, handler in guarded.items()} | {"POST log_in": log_in}
+    serve(routes)
+print("started", flush=True)
+while True:
+    insist(tick if sys.argv[1] == "scheduler" else work)
