@@ -1,7 +1,7 @@
 //! Events and steps for the tests of what follows from a rehearsal.
 
 use crate::lab::Asset;
-use crate::rehearsal::{Effect, Part, Rehearsal, Touch};
+use crate::rehearsal::{Effect, Rehearsal, StepProfile, Touch};
 use seedstorm_protocols::trace::{Account, Act, Cause, Event, Listener, Peer, Traffic};
 use seedstorm_protocols::{Login, Protocol, Statement};
 
@@ -39,24 +39,24 @@ pub(crate) fn read(actor: usize, server: usize, table: &str) -> Event {
 }
 
 /// A `POST` that adds a row to a table of the database.
-pub(crate) fn step_that_adds_to(table: &str) -> Part {
-    Part {
+pub(crate) fn step_that_adds_to(table: &str) -> StepProfile {
+    StepProfile {
         name: format!("POST /{table}"),
         path: format!("/{table}"),
         effect: Effect::Writes,
         own: vec![write(WEB, DATABASE, table)],
         changes: [(Asset::Table(DATABASE, table.into()), Touch::Added)].into(),
-        ..Part::default()
+        ..StepProfile::default()
     }
 }
 
 /// Of an application with PostgreSQL and Redis.
-pub(crate) fn rehearsal(parts: Vec<Part>) -> Rehearsal {
+pub(crate) fn rehearsal(profiles: Vec<StepProfile>) -> Rehearsal {
     let account = |(machine, protocol)| {
         let login = Login { protocol, user: None, database: None, password: None };
         Account { machine, listener: PORT, is_local: false, login }
     };
-    let mut rehearsal = Rehearsal { parts, fronts: [WEB].into(), ..Rehearsal::default() };
+    let mut rehearsal = Rehearsal { profiles, fronts: [WEB].into(), ..Rehearsal::default() };
     rehearsal.stores.accounts = [(DATABASE, Protocol::Postgres), (REDIS, Protocol::Resp)].map(account).into();
     rehearsal
 }

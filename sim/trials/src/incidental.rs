@@ -7,22 +7,22 @@ use seedstorm_protocols::trace::Event;
 
 impl Rehearsal {
     pub(crate) fn is_incidental_step(&self, step: usize) -> bool {
-        let part = &self.parts[step];
+        let profile = &self.profiles[step];
         // Such a step may change memory. Or it is the page that is on trial for what all pages change.
-        let is_unexplained = part.effect == Effect::Unknown && !part.may_work_late;
+        let is_unexplained = profile.effect == Effect::Unknown && !profile.may_work_late;
         // The statements count too, since a job that a step enqueues may have left its queue before the stores are read.
-        let mut statements = part.own.iter().filter(|event| !self.is_forwarded(step, event));
+        let mut statements = profile.own.iter().filter(|event| !self.is_forwarded(step, event));
         !is_unexplained
             && !self.changes_data(step)
             && statements.all(|event| self.is_only_for_sessions_and_caches(event))
-            && (!part.may_work_late || self.are_late_writes_by_workers(step))
+            && (!profile.may_work_late || self.are_late_writes_by_workers(step))
     }
 
     /// Whether an event is known to change nothing else.
     pub(crate) fn is_only_for_sessions_and_caches(&self, event: &Event) -> bool {
         let holds_no_data =
             |table: &String| self.session_keys.union(&self.caches).any(|asset| asset.name() == table);
-        !self.is_news(event)
+        !self.is_foreground(event)
             || !event.is_external
                 && !event.statement.is_opaque
                 && self.tables_written(event).into_iter().all(holds_no_data)
@@ -30,25 +30,27 @@ impl Rehearsal {
 
     /// Whether a proxy only passes the request of a step on to the application.
     fn is_forwarded(&self, step: usize, event: &Event) -> bool {
-        let mut own =
-            self.parts[step].own.iter().filter(|other| other.actor == event.actor && other.file().is_none());
+        let mut own = self.profiles[step]
+            .own
+            .iter()
+            .filter(|other| other.actor == event.actor && other.file().is_none());
         self.fronts.contains(&event.actor)
             && !event.is_external
             && !event.statement.is_opaque
             && self.protocol_of(&event.peer).is_none()
-            && event.shape().starts_with(&format!("{} /", self.parts[step].method))
+            && event.shape().starts_with(&format!("{} /", self.profiles[step].method))
             && own.all(|other| std::ptr::eq(other, event))
     }
 
     /// Up to the next command. A machine that has served the page may have gone on in a thread instead.
     fn are_late_writes_by_workers(&self, step: usize) -> bool {
-        let pages = self.parts[step..].iter().take_while(|part| part.is_safe);
+        let pages = self.profiles[step..].iter().take_while(|profile| profile.is_safe);
         let may_write = |event: &&Event| {
             self.is_a_write(event) || event.statement.is_opaque || event.statement.calls_a_function
         };
         let mut writes =
-            pages.flat_map(|page| &page.late).filter(|event| self.is_news(event)).filter(may_write);
-        writes.all(|event| is_a_worker(event.actor, &self.parts[step].own, &self.fronts))
+            pages.flat_map(|page| &page.late).filter(|event| self.is_foreground(event)).filter(may_write);
+        writes.all(|event| is_a_worker(event.actor, &self.profiles[step].own, &self.fronts))
     }
 }
 
@@ -58,7 +60,7 @@ mod tests {
     use crate::fixtures::{DATABASE, WEB, WORKER};
     use crate::lab::Asset;
     use crate::observation::Refusal;
-    use crate::rehearsal::{Credentials, Footprint, Part, Touch};
+    use crate::rehearsal::{Credentials, Footprint, StepProfile, Touch};
 
     fn write(actor: usize, table: &str) -> Event {
         crate::fixtures::write(actor, DATABASE, table)
@@ -68,15 +70,24 @@ mod tests {
         [(Asset::Keys(DATABASE, table.into()), Touch::Added)].into()
     }
 
-    fn page_that_writes(table: &str) -> Part {
+    fn page_that_writes(table: &str) -> StepProfile {
         let own = vec![write(WEB, table)];
-        Part { is_safe: true, effect: Effect::Writes, changes: row_in(table), own, ..Part::default() }
+        StepProfile {
+            is_safe: true,
+            effect: Effect::Writes,
+            changes: row_in(table),
+            own,
+            ..StepProfile::default()
+        }
     }
 
     /// After a login that adds to `wallets` and `tickets`, of which only `tickets` holds sessions.
-    fn is_incidental(page: Part) -> bool {
+    fn is_incidental(page: StepProfile) -> bool {
         let rehearsal = Rehearsal {
-            parts: vec![Part { changes: &row_in("tickets") | &row_in("wallets"), ..Part::default() }, page],
+            profiles: vec![
+                StepProfile { changes: &row_in("tickets") | &row_in("wallets"), ..StepProfile::default() },
+                page,
+            ],
             credentials: Some(Credentials { probe: 1, refusal: Refusal::default(), login: vec![0] }),
             session_keys: [Asset::Keys(DATABASE, "tickets".into())].into(),
             fronts: [WEB].into(),
@@ -95,17 +106,18 @@ mod tests {
     #[test]
     fn a_job_or_a_call_keeps_a_step_in_the_sweep_and_its_method_does_not() {
         let page = || page_that_writes("tickets");
-        assert!(is_incidental(Part { is_safe: false, ..page() }));
-        assert!(is_incidental(Part { status: Some(302), ..page() }));
-        assert!(!is_incidental(Part { own: vec![write(WEB, "queue")], ..page() }));
+        assert!(is_incidental(StepProfile { is_safe: false, ..page() }));
+        assert!(is_incidental(StepProfile { status: Some(302), ..page() }));
+        assert!(!is_incidental(StepProfile { own: vec![write(WEB, "queue")], ..page() }));
         let call = Event { is_external: true, ..write(WEB, "tickets") };
-        assert!(!is_incidental(Part { own: vec![call], ..page() }));
+        assert!(!is_incidental(StepProfile { own: vec![call], ..page() }));
     }
 
     #[test]
     fn a_late_write_may_be_that_of_the_page_unless_a_worker_makes_it() {
-        let page = || Part { is_safe: true, effect: Effect::Unknown, ..Part::default() };
-        let followed_by = |actor| Part { may_work_late: true, late: vec![write(actor, "views")], ..page() };
+        let page = || StepProfile { is_safe: true, effect: Effect::Unknown, ..StepProfile::default() };
+        let followed_by =
+            |actor| StepProfile { may_work_late: true, late: vec![write(actor, "views")], ..page() };
         assert!(is_incidental(followed_by(WORKER)));
         assert!(!is_incidental(followed_by(WEB)));
         assert!(!is_incidental(page()));

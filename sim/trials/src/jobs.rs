@@ -1,7 +1,7 @@
 //! What the rehearsal has heard of the work that follows a request. Pure.
 
 use crate::observation::Observation;
-use crate::rehearsal::{Part, Rehearsal, bare};
+use crate::rehearsal::{Rehearsal, StepProfile, bare};
 use seedstorm_protocols::trace::{Act, Event, Peer};
 use serde::{Deserialize, Serialize};
 use std::collections::{BTreeMap, BTreeSet};
@@ -24,7 +24,7 @@ pub(crate) fn is_a_worker(machine: usize, events: &[Event], fronts: &BTreeSet<us
 }
 
 /// Whether a statement comes on the connection that the read itself uses. While a read waits, a job may borrow that.
-fn is_sent_by_the_read(read: &Part, event: &Event) -> bool {
+fn is_sent_by_the_read(read: &StepProfile, event: &Event) -> bool {
     let first = read.own.iter().find(|other| (other.actor, &other.peer) == (event.actor, &event.peer));
     !read.waits
         && first
@@ -43,22 +43,22 @@ pub(crate) fn echoing<'e>(events: impl IntoIterator<Item = &'e Event>) -> BTreeS
 impl Rehearsal {
     /// What has had an effect from a step up to the next that is no read, and was not part of a request.
     fn tail(&self, step: usize) -> Vec<&Event> {
-        let changed = self.data_changes(&self.parts[step]).map(|(asset, _)| asset);
+        let changed = self.data_changes(&self.profiles[step]).map(|(asset, _)| asset);
         let own = changed.filter(|asset| !self.session_keys.contains(asset));
         let own = BTreeSet::from_iter(own.map(|asset| bare(asset.name())));
-        let reads = self.parts[step + 1..].iter().take_while(|it| it.is_safe);
+        let reads = self.profiles[step + 1..].iter().take_while(|it| it.is_safe);
         // A read that waits for a job hears it too.
-        let during = reads.clone().flat_map(|part| {
-            part.own.iter().filter(|event| {
-                is_a_worker(event.actor, &part.own, &self.fronts)
+        let during = reads.clone().flat_map(|profile| {
+            profile.own.iter().filter(|event| {
+                is_a_worker(event.actor, &profile.own, &self.fronts)
                     || event.statement.writes.iter().any(|table| own.contains(bare(table)))
-                        && !is_sent_by_the_read(part, event)
+                        && !is_sent_by_the_read(profile, event)
             })
         });
-        let first = &self.parts[step];
+        let first = &self.profiles[step];
         let early = first.own.iter().filter(|it| is_a_worker(it.actor, &first.own, &self.fronts));
         let has_an_effect = |it: &&Event| {
-            self.is_news(it)
+            self.is_foreground(it)
                 && (matches!(it.act, Act::Receive | Act::Callback)
                     || !self.tables_written(it).is_empty()
                     || it.statement.is_opaque
@@ -77,13 +77,13 @@ impl Rehearsal {
     /// The workers that get their jobs from a queue to which a step adds nothing. What they do after it is an earlier
     /// step's job, which has waited for its time.
     fn unfed_workers(&self, step: usize) -> BTreeSet<usize> {
-        let part = &self.parts[step];
-        let reads = self.parts[step + 1..].iter().take_while(|read| read.is_safe);
+        let profile = &self.profiles[step];
+        let reads = self.profiles[step + 1..].iter().take_while(|read| read.is_safe);
         let events =
-            Vec::from_iter([part].into_iter().chain(reads).flat_map(|it| it.own.iter().chain(&it.late)));
-        let changed = BTreeSet::from_iter(self.data_changes(part).map(|(asset, _)| bare(asset.name())));
+            Vec::from_iter([profile].into_iter().chain(reads).flat_map(|it| it.own.iter().chain(&it.late)));
+        let changed = BTreeSet::from_iter(self.data_changes(profile).map(|(asset, _)| bare(asset.name())));
         let mut queues = BTreeMap::<usize, BTreeSet<&Peer>>::new();
-        for delivery in self.events().filter(|event| event.act == Act::Receive && self.is_news(event)) {
+        for delivery in self.events().filter(|event| event.act == Act::Receive && self.is_foreground(event)) {
             queues.entry(delivery.actor).or_default().insert(&delivery.peer);
         }
         let is_fed = |worker: usize, queues: &BTreeSet<&Peer>| {
@@ -92,8 +92,8 @@ impl Rehearsal {
                     queues.contains(&event.peer) && !self.is_only_for_sessions_and_caches(event);
                 event.actor != worker && (may_enqueue || event.is_external)
             };
-            let polls = self.events().filter(|event| event.actor == worker && !self.is_news(event));
-            !is_a_worker(worker, &part.own, &self.fronts)
+            let polls = self.events().filter(|event| event.actor == worker && !self.is_foreground(event));
+            !is_a_worker(worker, &profile.own, &self.fronts)
                 || events.iter().any(feeds_it)
                 || polls.flat_map(|poll| &poll.statement.reads).any(|table| changed.contains(bare(table)))
         };
@@ -116,19 +116,19 @@ impl Rehearsal {
     }
 
     pub(crate) fn jobs_of(&self, step: usize) -> Jobs {
-        let part = &self.parts[step];
+        let profile = &self.profiles[step];
         let is_looked_at =
-            self.data_changes(part).any(|(it, _)| self.schedules.named.contains(bare(it.name())));
+            self.data_changes(profile).any(|(it, _)| self.schedules.named.contains(bare(it.name())));
         match () {
             // What a read that waits has seen change is the job of an earlier step.
-            () if part.is_safe && !part.redirects() && part.late_changes.is_empty() => Jobs::None,
+            () if profile.is_safe && !profile.redirects() && profile.late_changes.is_empty() => Jobs::None,
             () if !self.tail(step).is_empty() => Jobs::Heard,
             () if is_looked_at => Jobs::Possible,
             () => Jobs::None,
         }
     }
 
-    /// Whether the aim of a scene was in its first request, and neither in a job nor before a callback.
+    /// Whether the injection point of a scene was in its first request, and neither in a job nor before a callback.
     pub(crate) fn has_hit_the_request(&self, seen: &Observation) -> bool {
         let is_in_it = |it: &Event| {
             it.at_ns <= seen.answers[0].at_ns && !is_a_worker(it.actor, &seen.events, &self.fronts)
@@ -138,13 +138,13 @@ impl Rehearsal {
     }
 
     pub(crate) fn has_jobs(&self, step: usize) -> bool {
-        step < self.parts.len() && self.jobs_of(step) == Jobs::Heard
+        step < self.profiles.len() && self.jobs_of(step) == Jobs::Heard
     }
 
     /// Whether an external machine may call back after a step. That may take longer than the visit waits.
     pub(crate) fn may_be_called_back(&self, step: usize) -> Jobs {
         let tail = self.tail(step);
-        let calls_out = self.parts[step].own.iter().chain(tail.iter().copied()).any(|it| it.is_external);
+        let calls_out = self.profiles[step].own.iter().chain(tail.iter().copied()).any(|it| it.is_external);
         match () {
             () if self.jobs_of(step) != Jobs::None && tail.iter().any(|it| it.act == Act::Callback) => {
                 Jobs::Heard
@@ -161,27 +161,28 @@ impl Rehearsal {
     /// The replicas that have done for a step, or on a schedule, what another has done too. That may be a race, which
     /// no reference run must have, so they wait for the other.
     pub(crate) fn echoing_replicas(&self, step: usize, with_schedules: bool) -> Vec<usize> {
-        let tail = if step < self.parts.len() { self.tail(step) } else { Vec::new() };
+        let tail = if step < self.profiles.len() { self.tail(step) } else { Vec::new() };
         let ticking = self.schedules.echoing.iter().filter(|_| with_schedules).copied();
         BTreeSet::from_iter(echoing(tail).into_iter().chain(ticking)).into_iter().collect()
     }
 
     /// The later steps that can be sent right after a step, and touch what its jobs do.
     pub(crate) fn rivals_of_its_jobs(&self, step: usize) -> Vec<usize> {
-        let (tail, part) = (self.tail(step), &self.parts[step]);
+        let (tail, profile) = (self.tail(step), &self.profiles[step]);
         let named = tail.iter().flat_map(|it| &it.statement.writes).map(|it| bare(it));
-        let tables = BTreeSet::from_iter(named.chain(self.data_changes(part).map(|(it, _)| bare(it.name()))));
-        let is_given = |name: &usize| self.parts[..=step].iter().any(|it| it.gives.contains(name));
+        let tables =
+            BTreeSet::from_iter(named.chain(self.data_changes(profile).map(|(it, _)| bare(it.name()))));
+        let is_given = |name: &usize| self.profiles[..=step].iter().any(|it| it.gives.contains(name));
         let is_a_rival = |other: &usize| {
-            let other_part = &self.parts[*other];
+            let other_profile = &self.profiles[*other];
             self.writes(*other)
-                && !other_part.is_safe
-                && other_part.needs.iter().all(is_given)
+                && !other_profile.is_safe
+                && other_profile.needs.iter().all(is_given)
                 && (tables.is_empty()
-                    || self.data_changes(other_part).any(|(it, _)| tables.contains(bare(it.name()))))
+                    || self.data_changes(other_profile).any(|(it, _)| tables.contains(bare(it.name()))))
         };
-        let mut all = Vec::from_iter((step + 1..self.parts.len()).filter(is_a_rival));
-        all.sort_by_key(|it| !self.parts[*it].needs.iter().any(|name| part.gives.contains(name)));
+        let mut all = Vec::from_iter((step + 1..self.profiles.len()).filter(is_a_rival));
+        all.sort_by_key(|it| !self.profiles[*it].needs.iter().any(|name| profile.gives.contains(name)));
         all
     }
 }
@@ -202,7 +203,7 @@ mod tests {
     #[test]
     fn a_job_belongs_only_to_a_step_that_may_have_enqueued_it() {
         let jobs = |statement: Event, poll: &str| {
-            let mut step = Part { late: job(), ..step_that_adds_to("orders") };
+            let mut step = StepProfile { late: job(), ..step_that_adds_to("orders") };
             step.own.push(statement);
             step.late.push(read(WORKER, DATABASE, poll));
             let mut rehearsal = rehearsal(vec![step]);
@@ -220,7 +221,7 @@ mod tests {
         let jobs = |connection, waits| {
             let own =
                 vec![read(WEB, DATABASE, "tokens"), Event { connection, ..write(WEB, DATABASE, "tokens") }];
-            let page = Part { is_safe: true, waits, own, ..Part::default() };
+            let page = StepProfile { is_safe: true, waits, own, ..StepProfile::default() };
             rehearsal(vec![step_that_adds_to("tokens"), page]).jobs_of(0)
         };
         assert_eq!([jobs(1, false), jobs(2, false), jobs(1, true)], [Jobs::None, Jobs::Heard, Jobs::Heard]);
@@ -229,7 +230,7 @@ mod tests {
     #[test]
     fn a_machine_with_a_part_in_the_visit_is_never_paused() {
         let cron = REDIS + 1;
-        let mut rehearsal = rehearsal(vec![Part { late: job(), ..step_that_adds_to("orders") }]);
+        let mut rehearsal = rehearsal(vec![StepProfile { late: job(), ..step_that_adds_to("orders") }]);
         rehearsal.schedules.machines = [WEB, WORKER, DATABASE, cron].into();
         assert_eq!(rehearsal.schedulers(), [cron].into());
     }

@@ -1,6 +1,6 @@
 //! What trials need of a simulation. Machines go by their indices.
 
-use crate::scene::{Aim, Fault, Request};
+use crate::scene::{Fault, InjectionPoint, Request};
 use reports::record::Frame;
 use seedstorm_load::walk::{Reply, Step, Walk};
 use seedstorm_protocols::trace::{Account, Event, Trace};
@@ -11,7 +11,7 @@ use std::time::Duration;
 
 /// Where a flow keeps its data. It has no `Debug`: it may hold passwords.
 #[derive(Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
-pub struct Whereabouts {
+pub struct StoreLocations {
     /// One for each store that the flow uses.
     pub accounts: Vec<Account>,
     /// The databases of SQLite, each with its machine.
@@ -122,7 +122,7 @@ pub trait Lab {
     /// Gives access to what has been heard.
     fn with_trace<T>(&self, look: impl FnOnce(&mut Trace) -> T) -> T;
     /// From now on, the fault waits for this statement.
-    fn set_trap(&self, trap: Option<(Aim, Fault)>);
+    fn set_trap(&self, trap: Option<(InjectionPoint, Fault)>);
     /// The place among the events of the statement that the trap has caught.
     fn caught(&self) -> Option<usize>;
     /// Whether a server of the application has a connection that it has not accepted.
@@ -178,7 +178,7 @@ pub trait Lab {
     /// Whether a file is a database of SQLite.
     async fn is_sqlite(&self, machine: usize, path: &str) -> bool;
     /// Logs in to the stores that are not open yet. True if all of each can be read.
-    async fn open(&self, stores: &Whereabouts) -> bool;
+    async fn open(&self, stores: &StoreLocations) -> bool;
     /// All that the open stores hold.
     async fn dump(&self) -> Vec<Dumped>;
     /// The paths of a machine's files, and the length and a hash of those that are `wanted`.

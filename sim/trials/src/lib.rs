@@ -45,16 +45,18 @@ mod trial;
 pub use experiments::{rehearse, rehearse_aside};
 pub use finding::{Finding, unmasked};
 pub use judge::Divergence;
-pub use kinds::{Column, Wish, checker, columns, is_of_service, may_find_nothing, title, wishes};
-pub use lab::{Asset, Call, Dumped, Lab, Sample, Stack, Stocks, Whereabouts};
+pub use kinds::{
+    Column, PlannedTrial, checker, columns, is_of_service, may_find_nothing, planned_trials, title,
+};
+pub use lab::{Asset, Call, Dumped, Lab, Sample, Stack, Stocks, StoreLocations};
 pub use player::Users;
 pub use player::user::{go_on, pause_after};
 pub use recipe::Recipe;
 pub use rehearsal::{PAUSE, Rehearsal};
 pub use review::{Mistake, Remarks, Source};
-pub use scene::{Aim, Fault, Request, Scene};
+pub use scene::{Fault, InjectionPoint, Request, Scene};
 pub use setting::Setting;
-pub use spec::{Aims, Role, TrialSpec};
+pub use spec::{Points, Role, TrialSpec};
 pub use state::State;
 pub use subjects::{Subject, fingerprint};
 pub use trial::{Ending, Recording, Trial};

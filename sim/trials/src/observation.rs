@@ -138,7 +138,7 @@ pub(crate) struct Service {
     pub(crate) first_tries: Vec<Answer>,
     /// How many copies have met the fault.
     pub(crate) hits: usize,
-    /// When the server of the aim was called in vain.
+    /// When the server of the injection point was called in vain.
     pub(crate) attempts: Vec<u64>,
     /// The reads that were sent during the fault.
     pub(crate) bystanders: Vec<(usize, Answer)>,
@@ -172,7 +172,7 @@ pub(crate) struct Observation {
     /// For each leap of the clocks, how many events came before it.
     #[serde(default)]
     pub(crate) leaps: Vec<usize>,
-    /// By how much the clocks have leapt while the aim was held.
+    /// By how much the clocks have leapt while the injection point was held.
     #[serde(default)]
     pub(crate) held_s: u64,
     /// The shapes of all statements after the last reply, to the very end.

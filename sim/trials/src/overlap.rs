@@ -16,7 +16,7 @@ impl Rehearsal {
 
     /// The index of the first event of a race, if that only passes the request on to another server of the application.
     fn forwarding(&self, race: &Observation) -> Option<usize> {
-        let index = race.events.iter().position(|event| self.is_news(event))?;
+        let index = race.events.iter().position(|event| self.is_foreground(event))?;
         let Event { peer, is_external, .. } = &race.events[index];
         (matches!(peer, Peer::Server(..)) && !is_external && self.protocol_of(peer).is_none())
             .then_some(index)

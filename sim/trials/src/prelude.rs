@@ -6,7 +6,7 @@ use crate::lab::Lab;
 use crate::player::{Player, Users};
 use crate::scene::Request;
 use crate::setting::Setting;
-use crate::spec::{Aims, TrialSpec};
+use crate::spec::{Points, TrialSpec};
 use crate::trial::{Ending, answer};
 
 impl Setting {
@@ -19,10 +19,10 @@ impl Setting {
     ) -> Option<Ending> {
         let kind = kinds::row(spec.kind)?;
         lab.with_trace(|trace| trace.key_names.clone_from(&self.rehearsal.key_names));
-        (self.is_patient, self.starts_anew) = (kind.is_patient, kind.starts_anew);
+        (self.waits_for_jobs, self.starts_anew) = (kind.waits_for_jobs, kind.starts_anew);
         // Each tick may start a large program. A verdict has to pause them as its scout has: their statements would
-        // change its aims.
-        if spec.aims == Aims::Likeliest {
+        // change its injection points.
+        if spec.points == Points::Likeliest {
             self.paused_schedulers = self.rehearsal.schedulers();
         }
         if kind.has_two_users {

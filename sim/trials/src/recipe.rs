@@ -1,5 +1,5 @@
-//! A failed trial as a plan for real processes: its requests, its aim, and the values by which its damage shows. The
-//! script that carries this out belongs to `seedstorm export`.
+//! A failed trial as a plan for real processes: its requests, its injection point, and the values by which its damage
+//! shows. The script that carries this out belongs to `seedstorm export`.
 
 use crate::judge::{Alarm, Damage, Observations};
 use crate::kinds::row;
@@ -69,7 +69,7 @@ impl Recipe {
             .for_each(|step| _ = number(&step.into()));
         let caught = seen.caught.map(|place| &seen.events[place]);
         let machine = caught.map(|it| setting.machines[it.actor].clone());
-        let aim = seen.caught.zip(caught).map(|(place, event)| {
+        let point = seen.caught.zip(caught).map(|(place, event)| {
             let port = if let Peer::Server(_, Listener::Port(port)) = event.peer { Some(port) } else { None };
             // The script hears only one machine.
             let nth = seen.events[..=place]
@@ -82,8 +82,8 @@ impl Recipe {
         let plan = json!({
             "how": kind,
             "fault": fault,
-            "has_jobs": setting.is_patient,
-            "aim": aim,
+            "has_jobs": setting.waits_for_jobs,
+            "aim": point,
             "steps": BTreeMap::from_iter(requests.iter().map(|(number, it)| (*number, about(setting, it, &requests, lab)))),
             "before": before,
             "prelude": prelude,
@@ -103,10 +103,10 @@ impl Recipe {
 fn fault_for_real(setting: &Setting, scene: &Scene, seen: &Observation) -> Option<&'static str> {
     let can_be_found =
         seen.caught.is_none_or(|place| ![Act::Lock, Act::Callback].contains(&seen.events[place].act))
-            && scene.aim.as_ref().is_none_or(|it| it.then.is_none());
+            && scene.point.as_ref().is_none_or(|it| it.then.is_none());
     (can_be_found && setting.prelude.lost.is_empty() && !setting.starts_anew && scene.strain().is_none())
         .then_some(())?;
-    Some(match (scene.fault(), &scene.aim) {
+    Some(match (scene.fault(), &scene.point) {
         (Some(Fault::Hold), _) => "race",
         (Some(Fault::Outage), _) => "outage",
         (Some(Fault::LostReply), _) => "lost_reply",
@@ -169,13 +169,13 @@ fn signs_of(
 /// What the script knows of a step. It has only the requests that are `needed`.
 fn about(setting: &Setting, request: &Request, needed: &BTreeMap<usize, Request>, lab: &impl Lab) -> Value {
     let (rehearsal, step) = (&setting.rehearsal, request.step);
-    let part = &rehearsal.parts[step];
+    let profile = &rehearsal.profiles[step];
     json!({
         "name": table_of(rehearsal, (step, request.is_second)).to_string(),
         "is_second": request.is_second,
         "leads_up": request.is_second && step != setting.step,
-        "status": part.status.filter(|_| part.failure.is_none()),
-        "writes": rehearsal.writes(step) || part.effect == Effect::LogsIn,
+        "status": profile.status.filter(|_| profile.failure.is_none()),
+        "writes": rehearsal.writes(step) || profile.effect == Effect::LogsIn,
         "poll_pause_s": pause_of_a_poll(lab.steps(), step).unwrap_or_default().as_secs_f64(),
         "forms": Vec::from_iter(rehearsal.forms_of(step).into_iter().filter(|it| needed.contains_key(it))),
         "next_page": page_after(rehearsal, step).filter(|it| needed.contains_key(it)),
@@ -183,7 +183,7 @@ fn about(setting: &Setting, request: &Request, needed: &BTreeMap<usize, Request>
 }
 
 fn page_after(rehearsal: &Rehearsal, step: usize) -> Option<usize> {
-    rehearsal.reads().find(|it| rehearsal.parts[step].redirects() && *it > step && !rehearsal.writes(*it))
+    rehearsal.reads().find(|it| rehearsal.profiles[step].redirects() && *it > step && !rehearsal.writes(*it))
 }
 
 /// The values that differ, each with its read.

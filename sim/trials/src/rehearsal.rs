@@ -1,6 +1,6 @@
 //! What the visit does without faults, as the experiments have found it. Plain data.
 
-use crate::lab::{Asset, Whereabouts};
+use crate::lab::{Asset, StoreLocations};
 use crate::observation::{Answer, Refusal};
 use seedstorm_protocols::trace::{Act, Event};
 use seedstorm_protocols::{Statement, sqlite};
@@ -49,7 +49,7 @@ pub(crate) type Footprint = BTreeSet<(Asset, Touch)>;
 
 /// One step, and what it has done.
 #[derive(Clone, Default, Serialize, Deserialize)]
-pub(crate) struct Part {
+pub(crate) struct StepProfile {
     /// The name and the path have no secrets.
     pub(crate) name: String,
     pub(crate) method: String,
@@ -101,7 +101,7 @@ pub(crate) struct Part {
     pub(crate) temporary_files: BTreeSet<Asset>,
 }
 
-impl Part {
+impl StepProfile {
     pub(crate) fn redirects(&self) -> bool {
         self.status.is_some_and(|status| status / 100 == 3 && status != 304)
     }
@@ -163,7 +163,7 @@ pub(crate) struct Schedules {
 #[derive(Clone, Default, Serialize, Deserialize)]
 #[serde(default)]
 pub struct Rehearsal {
-    pub(crate) parts: Vec<Part>,
+    pub(crate) profiles: Vec<StepProfile>,
     /// The shapes of the statements that need no request.
     pub(crate) background: BTreeSet<String>,
     /// What nearly every request changes, such as a log or the time of a session.
@@ -186,41 +186,41 @@ pub struct Rehearsal {
     /// As [`seedstorm_protocols::trace::Trace::key_names`].
     pub(crate) key_names: BTreeMap<usize, Vec<String>>,
     /// Where the data is.
-    pub stores: Whereabouts,
+    pub stores: StoreLocations,
 }
 
 impl Rehearsal {
     /// The name of a step, without secrets.
     pub fn name(&self, step: usize) -> &str {
-        &self.parts[step].name
+        &self.profiles[step].name
     }
 
     /// Whether a smaller case may leave a step out. A case lists only such steps.
     pub fn is_optional(&self, step: usize) -> bool {
-        self.writes(step) && !self.parts[step].is_safe && !self.login_before(usize::MAX).contains(&step)
+        self.writes(step) && !self.profiles[step].is_safe && !self.login_before(usize::MAX).contains(&step)
     }
 
     pub(crate) fn writes(&self, step: usize) -> bool {
-        let part = &self.parts[step];
-        part.effect == Effect::Writes || part.effect == Effect::Unknown && !part.shows
+        let profile = &self.profiles[step];
+        profile.effect == Effect::Writes || profile.effect == Effect::Unknown && !profile.shows
     }
 
     /// Whether a step shows the state, and is not known to change what it shows.
     pub(crate) fn can_be_reread(&self, step: usize) -> bool {
-        self.parts[step].shows && !(self.writes(step) && self.parts[step].is_safe)
+        self.profiles[step].shows && !(self.writes(step) && self.profiles[step].is_safe)
     }
 
     /// The steps that show the state.
     pub(crate) fn reads(&self) -> impl Iterator<Item = usize> {
-        (0..self.parts.len()).filter(|it| self.parts[*it].shows)
+        (0..self.profiles.len()).filter(|it| self.profiles[*it].shows)
     }
 
     pub(crate) fn events(&self) -> impl Iterator<Item = &Event> + Clone {
-        self.parts.iter().flat_map(|part| part.own.iter().chain(&part.late))
+        self.profiles.iter().flat_map(|profile| profile.own.iter().chain(&profile.late))
     }
 
     /// Whether it would not have happened without a request. A program that waits for a lock tries it again and again.
-    pub(crate) fn is_news(&self, event: &Event) -> bool {
+    pub(crate) fn is_foreground(&self, event: &Event) -> bool {
         event.act != Act::Lock && !self.background.contains(event.shape())
     }
 
@@ -244,7 +244,7 @@ impl Rehearsal {
     /// Without those that every request writes.
     pub(crate) fn tables_written<'e>(&self, event: &'e Event) -> Vec<&'e String> {
         let is_data = |table: &&String| self.bookkeeping.iter().all(|(it, _)| it.name() != *table);
-        event.statement.writes.iter().filter(is_data).filter(|_| self.is_news(event)).collect()
+        event.statement.writes.iter().filter(is_data).filter(|_| self.is_foreground(event)).collect()
     }
 
     /// Whether an asset is a cache or mere bookkeeping.
@@ -264,54 +264,57 @@ impl Rehearsal {
     }
 
     /// What a step changes, apart from bookkeeping.
-    pub(crate) fn footprint<'p>(&self, part: &'p Part) -> impl Iterator<Item = &'p (Asset, Touch)> {
-        part.changes.iter().chain(&part.late_changes).filter(|it| !self.bookkeeping.contains(it))
+    pub(crate) fn footprint<'p>(&self, profile: &'p StepProfile) -> impl Iterator<Item = &'p (Asset, Touch)> {
+        profile.changes.iter().chain(&profile.late_changes).filter(|it| !self.bookkeeping.contains(it))
     }
 
     /// The same without caches.
-    pub(crate) fn data_changes<'p>(&self, part: &'p Part) -> impl Iterator<Item = &'p (Asset, Touch)> {
-        self.footprint(part).filter(|(asset, _)| !self.caches.contains(asset))
+    pub(crate) fn data_changes<'p>(
+        &self,
+        profile: &'p StepProfile,
+    ) -> impl Iterator<Item = &'p (Asset, Touch)> {
+        self.footprint(profile).filter(|(asset, _)| !self.caches.contains(asset))
     }
 
     /// The files among those changes that outlast the request.
     pub(crate) fn data_files(&self, step: usize) -> impl Iterator<Item = &Asset> {
-        let part = &self.parts[step];
-        let assets = self.data_changes(part).map(|(asset, _)| asset);
-        assets.filter(|asset| matches!(asset, Asset::File(..)) && !part.temporary_files.contains(asset))
+        let profile = &self.profiles[step];
+        let assets = self.data_changes(profile).map(|(asset, _)| asset);
+        assets.filter(|asset| matches!(asset, Asset::File(..)) && !profile.temporary_files.contains(asset))
     }
 
     /// Whether a step was seen to change more than sessions and caches.
     pub(crate) fn changes_data(&self, step: usize) -> bool {
-        self.data_changes(&self.parts[step]).any(|(asset, _)| !self.session_keys.contains(asset))
+        self.data_changes(&self.profiles[step]).any(|(asset, _)| !self.session_keys.contains(asset))
     }
 
     /// The tables and keys to which a login adds: those of the sessions.
     pub(crate) fn sessions(&self) -> BTreeSet<&Asset> {
         let logins = self.credentials.iter().flat_map(|it| it.login.last());
-        let changes = logins.flat_map(|step| &self.parts[*step].changes);
+        let changes = logins.flat_map(|step| &self.profiles[*step].changes);
         changes.filter(|(_, touch)| *touch == Touch::Added).map(|(asset, _)| asset).collect()
     }
 
     /// Whether a step changes a table that none of its statements names, as a function or a trigger does.
     pub(crate) fn has_hidden_writes(&self, step: usize) -> bool {
-        let part = &self.parts[step];
+        let profile = &self.profiles[step];
         let is_named = |table: &str| {
-            part.own.iter().any(|it| it.statement.writes.iter().any(|it| it == table || it == bare(table)))
+            profile.own.iter().any(|it| it.statement.writes.iter().any(|it| it == table || it == bare(table)))
         };
-        part.changes.iter().any(|(asset, _)| matches!(asset, Asset::Table(_, name) if !is_named(name)))
+        profile.changes.iter().any(|(asset, _)| matches!(asset, Asset::Table(_, name) if !is_named(name)))
     }
 
     /// Whether the stores that can be read have all that a step leaves behind.
     pub(crate) fn is_all_stored(&self, step: usize) -> bool {
-        let part = &self.parts[step];
-        self.footprint(part).any(|(asset, _)| !matches!(asset, Asset::File(..)))
-            && !part.own.iter().any(|it| it.statement.is_opaque && !it.is_external)
+        let profile = &self.profiles[step];
+        self.footprint(profile).any(|(asset, _)| !matches!(asset, Asset::File(..)))
+            && !profile.own.iter().any(|it| it.statement.is_opaque && !it.is_external)
     }
 
     /// Whether a step is still at work after its reply.
     pub(crate) fn works_late(&self, step: usize) -> bool {
         let is_work = |event: &Event| self.is_a_write(event) || event.act == Act::Receive;
-        self.parts[step].late.iter().any(|event| self.is_news(event) && is_work(event))
+        self.profiles[step].late.iter().any(|event| self.is_foreground(event) && is_work(event))
     }
 
     /// Whether it is, or keeps data in files whose meaning only the reads show.
@@ -321,9 +324,10 @@ impl Rehearsal {
 
     /// Whether most of the steps that write add to a table, and none changes its rows: an audit log, say.
     pub(crate) fn is_a_log(&self, table: &str) -> bool {
-        let writers = Vec::from_iter(self.parts.iter().filter(|it| it.effect == Effect::Writes));
-        let touches =
-            |part| self.data_changes(part).filter(|(it, _)| bare(it.name()) == table).map(|(_, touch)| touch);
+        let writers = Vec::from_iter(self.profiles.iter().filter(|it| it.effect == Effect::Writes));
+        let touches = |profile| {
+            self.data_changes(profile).filter(|(it, _)| bare(it.name()) == table).map(|(_, touch)| touch)
+        };
         let adders = writers.iter().filter(|it| touches(it).any(|it| *it == Touch::Added)).count();
         adders >= FEWEST_WRITERS_OF_A_LOG
             && 4 * adders >= 3 * writers.len()
@@ -335,13 +339,13 @@ impl Rehearsal {
         let is_only_a_call =
             |it: &Statement| it.calls_a_function && it.writes.is_empty() && it.reads.is_empty();
         self.has_hidden_writes(step)
-            && self.parts[step].own.iter().any(|it| !it.is_external && is_only_a_call(&it.statement))
+            && self.profiles[step].own.iter().any(|it| !it.is_external && is_only_a_call(&it.statement))
     }
 
     /// The earlier pages that a step has its tokens from.
     pub(crate) fn forms_of(&self, step: usize) -> BTreeSet<usize> {
-        let giver = |name| (0..step).rfind(|it| self.parts[*it].gives.contains(name));
-        self.parts[step].needs.iter().filter_map(giver).filter(|it| self.parts[*it].is_safe).collect()
+        let giver = |name| (0..step).rfind(|it| self.profiles[*it].gives.contains(name));
+        self.profiles[step].needs.iter().filter_map(giver).filter(|it| self.profiles[*it].is_safe).collect()
     }
 
     /// The steps that log the user in again, if that user has logged in before `step`.
@@ -352,7 +356,7 @@ impl Rehearsal {
 
     /// Whether an answer is like the known refusal, although it may be another step's.
     pub(crate) fn may_be_turned_away(&self, step: usize, answer: &Answer) -> bool {
-        !self.parts[step].is_like_a_refusal
+        !self.profiles[step].is_like_a_refusal
             && self
                 .credentials
                 .as_ref()
@@ -363,7 +367,7 @@ impl Rehearsal {
     pub(crate) fn is_turned_away(&self, step: usize, answer: &Answer) -> bool {
         let fits =
             |it: &Credentials| (it.probe == step || it.refusal.is_explicit()) && it.refusal.fits(answer);
-        let is_usual = self.parts[step].is_like_a_refusal;
+        let is_usual = self.profiles[step].is_like_a_refusal;
         answer.status == Some(401) || !is_usual && self.credentials.as_ref().is_some_and(fits)
     }
 }

@@ -21,15 +21,18 @@ impl Rehearsal {
 
     /// `damaged` are the tables in which a scene of the step differs from its reference run.
     pub(crate) fn is_beyond_a_restart(&self, step: usize, damaged: &BTreeSet<&str>) -> bool {
-        let changed = self.data_changes(&self.parts[step]).map(|(asset, _)| asset);
+        let changed = self.data_changes(&self.profiles[step]).map(|(asset, _)| asset);
         let changed = Vec::from_iter(changed.filter(|asset| !self.session_keys.contains(asset)));
         let tables = damaged | &BTreeSet::from_iter(changed.iter().map(|asset| bare(asset.name())));
-        let of_reads =
-            self.parts.iter().filter(|part| part.effect == Effect::None).flat_map(|part| &part.own);
+        let of_reads = self
+            .profiles
+            .iter()
+            .filter(|profile| profile.effect == Effect::None)
+            .flat_map(|profile| &profile.own);
         let usual =
             BTreeSet::from_iter(of_reads.map(Event::shape).chain(self.background.iter().map(String::as_str)));
         // A step may keep a journal in a store, and remove it before its changes are read.
-        let writes = self.parts[step].own.iter().filter(|own| !self.is_only_for_sessions_and_caches(own));
+        let writes = self.profiles[step].own.iter().filter(|own| !self.is_only_for_sessions_and_caches(own));
         let written_stores = BTreeSet::from_iter(writes.map(|own| &own.peer));
         let is_with_another_store = |event: &Event| {
             self.protocol_of(&event.peer).is_some()
@@ -49,7 +52,7 @@ impl Rehearsal {
             usual.contains(event.shape()) || is_with_another_store(event) || asks_about_other_things
         };
         // An application may put off a part of its start until its first request. What later requests send too is none.
-        let mut requests = self.parts.iter().map(|part| &part.own);
+        let mut requests = self.profiles.iter().map(|profile| &profile.own);
         let first = requests.find(|events| events.iter().any(|event| event.act == Act::Send));
         let later = BTreeSet::from_iter(requests.flatten().map(Event::shape));
         let mut only_at_first = first.into_iter().flatten().filter(|event| !later.contains(event.shape()));
@@ -61,7 +64,7 @@ impl Rehearsal {
             && !self.has_loose_ends(step)
             && self.stores.sqlite.is_empty()
             && self.events().all(|event| !event.statement.is_opaque || event.is_external)
-            && !(0..self.parts.len()).any(|other| self.writes_through_functions(other))
+            && !(0..self.profiles.len()).any(|other| self.writes_through_functions(other))
     }
 }
 
@@ -69,10 +72,10 @@ impl Rehearsal {
 mod tests {
     use super::*;
     use crate::fixtures::{DATABASE, REDIS, WEB, event, read, rehearsal, step_that_adds_to, write};
-    use crate::rehearsal::Part;
+    use crate::rehearsal::StepProfile;
 
     fn spares_the_restart(start: Option<Vec<Event>>, first_request: &str) -> bool {
-        let page = Part { own: vec![read(WEB, DATABASE, first_request)], ..Part::default() };
+        let page = StepProfile { own: vec![read(WEB, DATABASE, first_request)], ..StepProfile::default() };
         let rehearsal = Rehearsal { start, ..rehearsal(vec![page, step_that_adds_to("orders")]) };
         rehearsal.is_beyond_a_restart(1, &["stock"].into())
     }
@@ -100,7 +103,7 @@ mod tests {
         let spares_the_restart = |store: usize| {
             let (start, stores_without_routines) =
                 (Some(vec![call("pg_try_advisory_lock(?)")]), [store].into());
-            let page = Part { own: vec![read(WEB, DATABASE, "settings")], ..Part::default() };
+            let page = StepProfile { own: vec![read(WEB, DATABASE, "settings")], ..StepProfile::default() };
             let visit = rehearsal(vec![page, step_that_adds_to("orders")]);
             Rehearsal { start, stores_without_routines, ..visit }.is_beyond_a_restart(1, &["stock"].into())
         };
@@ -112,7 +115,7 @@ mod tests {
         let mut step = step_that_adds_to("orders");
         step.own.push(write(WEB, REDIS, "journal"));
         let start = Some(vec![read(WEB, REDIS, "journal")]);
-        let page = Part { own: vec![read(WEB, DATABASE, "settings")], ..Part::default() };
+        let page = StepProfile { own: vec![read(WEB, DATABASE, "settings")], ..StepProfile::default() };
         let rehearsal = Rehearsal { start, ..rehearsal(vec![page, step]) };
         assert!(!rehearsal.is_beyond_a_restart(1, &["orders", "journal"].into()));
     }

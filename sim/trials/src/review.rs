@@ -2,7 +2,7 @@
 
 use crate::lab::Asset;
 use crate::player::{MOST_READS, covers, effect_of};
-use crate::rehearsal::{Effect, Part, Rehearsal};
+use crate::rehearsal::{Effect, Rehearsal, StepProfile};
 use crate::subjects::{MOST_OF_AN_ACTION, MOST_SUBJECTS};
 use seedstorm_template::secrets::cut;
 use std::collections::BTreeSet;
@@ -46,8 +46,8 @@ pub struct Remarks {
 }
 
 /// A login that has failed often redirects as one does that has worked, and then so do all pages.
-fn is_turned_away(part: &Part) -> bool {
-    part.failure.is_some() && (part.redirects() || matches!(part.status, Some(401 | 403 | 419)))
+fn is_turned_away(profile: &StepProfile) -> bool {
+    profile.failure.is_some() && (profile.redirects() || matches!(profile.status, Some(401 | 403 | 419)))
 }
 
 impl Rehearsal {
@@ -61,25 +61,29 @@ impl Rehearsal {
         promises: &'r [String],
         machines: &[String],
     ) -> Result<Remarks, Mistake<'r>> {
-        let works = self.parts.iter().any(|it| it.effect != Effect::Failed && it.failure.is_none());
-        let turned_away = self.parts.iter().filter(|it| is_turned_away(it)).count();
+        let works = self.profiles.iter().any(|it| it.effect != Effect::Failed && it.failure.is_none());
+        let turned_away = self.profiles.iter().filter(|it| is_turned_away(it)).count();
         let is_anonymous = 2 * turned_away >= self.reads().count();
-        let is_needed = |step: usize, part: &Part| match source {
+        let is_needed = |step: usize, profile: &StepProfile| match source {
             _ if !works => true,
             Source::Written => true,
             Source::Recorded => {
-                is_anonymous && is_turned_away(part)
-                    || !(part.is_safe && (part.gives.is_empty() || self.is_a_progress_page(step))
-                        || part.has_only_errors)
+                is_anonymous && is_turned_away(profile)
+                    || !(profile.is_safe && (profile.gives.is_empty() || self.is_a_progress_page(step))
+                        || profile.has_only_errors)
             }
             Source::Generated => false,
         };
-        let failed = Vec::from_iter(self.parts.iter().filter_map(|it| Some((it, it.failure.as_deref()?))));
-        let needed = self.parts.iter().enumerate().filter(|(step, part)| is_needed(*step, part));
-        if let Some((part, words)) = needed.filter_map(|(_, it)| Some((it, it.failure.as_deref()?))).next() {
-            let status =
-                if is_turned_away(part) && source == Source::Recorded { Some(401) } else { part.status };
-            return Err(Mistake::FailingStep { name: &part.name, words, status });
+        let failed = Vec::from_iter(self.profiles.iter().filter_map(|it| Some((it, it.failure.as_deref()?))));
+        let needed = self.profiles.iter().enumerate().filter(|(step, profile)| is_needed(*step, profile));
+        if let Some((profile, words)) = needed.filter_map(|(_, it)| Some((it, it.failure.as_deref()?))).next()
+        {
+            let status = if is_turned_away(profile) && source == Source::Recorded {
+                Some(401)
+            } else {
+                profile.status
+            };
+            return Err(Mistake::FailingStep { name: &profile.name, words, status });
         }
         let effects = BTreeSet::from_iter(self.events().filter_map(|it| effect_of(it, machines)));
         if let Some(promise) = promises.iter().find(|it| !effects.iter().any(|effect| covers(it, effect))) {
@@ -93,10 +97,10 @@ impl Rehearsal {
                     .take(MOST_NAMED)
                     .map(|(it, words)| format!("`{}` ({})", it.name, cut(words, 60))),
             );
-            let (count, all, named) = (failed.len(), self.parts.len(), named.join(", "));
+            let (count, all, named) = (failed.len(), self.profiles.len(), named.join(", "));
             let text =
                 format!("{count} of the {all} steps fail, so what lies behind them was not tested: {named}");
-            let mut skipped = self.parts.iter().filter(|it| it.status.is_none() && it.failure.is_none());
+            let mut skipped = self.profiles.iter().filter(|it| it.status.is_none() && it.failure.is_none());
             let first = skipped.next().map(|it| format!(". `{}` was not sent", it.name));
             let more = Some(skipped.count()).filter(|it| *it > 0).map(|it| format!(", and {it} more"));
             remarks
@@ -109,9 +113,9 @@ impl Rehearsal {
 
     /// Whether a page redirects now, as it does once its job is done, and gives values only to the polls of one path.
     fn is_a_progress_page(&self, step: usize) -> bool {
-        let page = &self.parts[step];
+        let page = &self.profiles[step];
         let polls =
-            self.parts[step + 1..].iter().filter(|it| it.needs.iter().any(|it| page.gives.contains(it)));
+            self.profiles[step + 1..].iter().filter(|it| it.needs.iter().any(|it| page.gives.contains(it)));
         page.redirects()
             && polls.clone().all(|it| it.is_safe && it.gives.is_empty())
             && BTreeSet::from_iter(polls.map(|it| &it.path)).len() <= 1
@@ -120,7 +124,7 @@ impl Rehearsal {
     /// How many steps change data, and how many only show it.
     pub fn counts(&self) -> [usize; 2] {
         [
-            (0..self.parts.len()).filter(|it| self.writes(*it)).count(),
+            (0..self.profiles.len()).filter(|it| self.writes(*it)).count(),
             self.reads().filter(|it| !self.writes(*it)).count(),
         ]
     }
@@ -129,9 +133,9 @@ impl Rehearsal {
     pub fn unshown(&self) -> Vec<&str> {
         let is_shown = |step: &usize| {
             let written =
-                BTreeSet::from_iter(self.parts[*step].own.iter().flat_map(|it| self.tables_written(it)));
+                BTreeSet::from_iter(self.profiles[*step].own.iter().flat_map(|it| self.tables_written(it)));
             let shows = |read: usize| {
-                let mut tables = self.parts[read].own.iter().flat_map(|it| &it.statement.reads);
+                let mut tables = self.profiles[read].own.iter().flat_map(|it| &it.statement.reads);
                 written.is_empty() || tables.any(|it| written.contains(it))
             };
             self.reads().filter(|it| it > step).any(shows)
@@ -144,7 +148,7 @@ impl Rehearsal {
     }
 
     fn lack(&self) -> Option<&'static str> {
-        let is_tried = self.parts.iter().any(|it| it.may_write() && it.failure.is_none());
+        let is_tried = self.profiles.iter().any(|it| it.may_write() && it.failure.is_none());
         Some(match (self.reads().count(), self.counts()[1]) {
             _ if !is_tried => {
                 "no step of the flow writes, so only service is checked. Record a visit that changes something"
@@ -163,16 +167,16 @@ impl Rehearsal {
     /// The steps that may write and are not on trial, each with a clause that says why.
     pub fn left_out(&self) -> Vec<(String, String)> {
         let tried = self.tried();
-        let why = |part: &Part| match part.effect {
-            Effect::None if part.is_safe && self.data_changes(part).next().is_some() => {
+        let why = |profile: &StepProfile| match profile.effect {
+            Effect::None if profile.is_safe && self.data_changes(profile).next().is_some() => {
                 Some("it writes only files of a kind that many pages write, and counts as a read".to_owned())
             }
-            Effect::None if self.footprint(part).any(|(asset, _)| matches!(asset, Asset::File(..))) => {
+            Effect::None if self.footprint(profile).any(|(asset, _)| matches!(asset, Asset::File(..))) => {
                 Some("it writes only files that can be lost, so no fault breaks off those writes".to_owned())
             }
-            _ if part.is_safe && !part.may_write() => None,
+            _ if profile.is_safe && !profile.may_write() => None,
             Effect::None => Some("it changes nothing, and counts as a read".to_owned()),
-            _ if part.is_unanswered => {
+            _ if profile.is_unanswered => {
                 Some("the server does not answer it, so it promises nothing".to_owned())
             }
             Effect::LogsIn => Some("it only logs in".to_owned()),
@@ -180,24 +184,24 @@ impl Rehearsal {
             _ if tried.len() >= MOST_SUBJECTS => Some(format!("only {MOST_SUBJECTS} steps are")),
             _ => Some(format!("{MOST_OF_AN_ACTION} earlier steps do the same")),
         };
-        let others = self.parts.iter().enumerate().filter(|it| !tried.contains(&it.0));
-        others.filter_map(|(_, part)| Some((part.name.clone(), why(part)?))).collect()
+        let others = self.profiles.iter().enumerate().filter(|it| !tried.contains(&it.0));
+        others.filter_map(|(_, profile)| Some((profile.name.clone(), why(profile)?))).collect()
     }
 
     /// How many of those write, and are no login and no repetition of a step that is on trial.
     pub fn untried_writes(&self) -> u64 {
         let tried = self.tried();
-        let counts = |(step, part): &(usize, &Part)| {
+        let counts = |(step, profile): &(usize, &StepProfile)| {
             !tried.contains(step)
-                && (part.may_write() && (part.is_unanswered || tried.len() >= MOST_SUBJECTS)
-                    || !part.is_safe && part.failure.is_some())
+                && (profile.may_write() && (profile.is_unanswered || tried.len() >= MOST_SUBJECTS)
+                    || !profile.is_safe && profile.failure.is_some())
         };
-        self.parts.iter().enumerate().filter(counts).count() as u64
+        self.profiles.iter().enumerate().filter(counts).count() as u64
     }
 
     fn omissions(&self) -> Vec<String> {
-        let is_a_read = |it: &&Part| it.effect == Effect::None && !it.is_safe;
-        let reads = Vec::from_iter(self.parts.iter().filter(is_a_read).map(|it| &it.name));
+        let is_a_read = |it: &&StepProfile| it.effect == Effect::None && !it.is_safe;
+        let reads = Vec::from_iter(self.profiles.iter().filter(is_a_read).map(|it| &it.name));
         let mut all = match reads[..] {
             [first, ..] if reads.len() > MOST_NAMED => {
                 vec![format!(
@@ -234,16 +238,27 @@ mod tests {
 
     #[test]
     fn a_recorded_page_that_gives_a_value_may_fail_only_as_a_progress_page() {
-        let read =
-            |path: &str| Part { is_safe: true, effect: Effect::None, path: path.into(), ..Part::default() };
+        let read = |path: &str| StepProfile {
+            is_safe: true,
+            effect: Effect::None,
+            path: path.into(),
+            ..StepProfile::default()
+        };
         let is_usable = |status, later: &[(bool, &str)]| {
-            let page =
-                Part { failure: Some(String::new()), status: Some(status), gives: vec![1], ..read("/job") };
-            let later =
-                later.iter().map(|(is_safe, path)| Part { is_safe: *is_safe, needs: vec![1], ..read(path) });
-            let shown = vec![Part { shows: true, ..read("/") }; 3];
-            let parts = shown.into_iter().chain([page]).chain(later).collect();
-            Rehearsal { parts, ..Rehearsal::default() }.review(Source::Recorded, &[], &[]).is_ok()
+            let page = StepProfile {
+                failure: Some(String::new()),
+                status: Some(status),
+                gives: vec![1],
+                ..read("/job")
+            };
+            let later = later.iter().map(|(is_safe, path)| StepProfile {
+                is_safe: *is_safe,
+                needs: vec![1],
+                ..read(path)
+            });
+            let shown = vec![StepProfile { shows: true, ..read("/") }; 3];
+            let profiles = shown.into_iter().chain([page]).chain(later).collect();
+            Rehearsal { profiles, ..Rehearsal::default() }.review(Source::Recorded, &[], &[]).is_ok()
         };
         let poll = (true, "/tasks");
         assert!(is_usable(302, &[poll, poll]));

@@ -68,22 +68,26 @@ pub(crate) type Order = Vec<Request>;
 
 /// The `nth` statement of a shape, counted from the beginning of a scene.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
-pub struct Aim {
+pub struct InjectionPoint {
     /// One line without values.
     pub shape: String,
     /// From 1.
     pub nth: usize,
-    /// The aim is not that statement, but the next of this shape from the same machine. A worker that polls has sent any
-    /// number of these by then, so they cannot be counted.
+    /// The injection point is not that statement, but the next of this shape from the same machine. A worker that polls
+    /// has sent any number of these by then, so they cannot be counted.
     #[serde(default)]
     pub then: Option<String>,
 }
 
-impl Aim {
+impl InjectionPoint {
     /// The one for the event at this place.
     pub(crate) fn at(events: &[Event], place: usize) -> Self {
         let shape = events[place].shape().to_owned();
-        Aim { nth: events[..=place].iter().filter(|it| it.shape() == shape).count(), shape, then: None }
+        InjectionPoint {
+            nth: events[..=place].iter().filter(|it| it.shape() == shape).count(),
+            shape,
+            then: None,
+        }
     }
 
     /// Whether it is the last of the events of a scene so far.
@@ -101,12 +105,12 @@ impl Aim {
     }
 
     pub(crate) fn words(&self) -> String {
-        let Aim { shape, nth, then } = self;
+        let InjectionPoint { shape, nth, then } = self;
         format!("{}{shape} #{nth}", then.as_ref().map(|it| format!("{it} after ")).unwrap_or_default())
     }
 }
 
-/// What happens at the aim of a scene.
+/// What happens at the injection point of a scene.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 pub enum Fault {
     /// The first request is held while the second runs.
@@ -119,10 +123,10 @@ pub enum Fault {
     Kill,
     /// The statement is held for some seconds. In a scene of service, it is held until the request has been answered.
     Delay,
-    /// A job is held while the second request runs, or else for about an hour. Without an aim nothing is held, and the
-    /// replicas of a worker do not take turns.
+    /// A job is held while the second request runs, or else for about an hour. Without an injection point nothing is
+    /// held, and the replicas of a worker do not take turns.
     Stall,
-    /// The aim is a callback, which comes once more when all is done.
+    /// The injection point is a callback, which comes once more when all is done.
     Repeat,
     /// The statement is held while the callback that has led to it comes once more.
     Overlap,
@@ -141,7 +145,8 @@ pub enum Fault {
 /// How the two requests of a race meet.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 pub(crate) enum Meeting {
-    /// The first is held at its aim while the second runs. Without an aim, both are sent together.
+    /// The first is held at its injection point while the second runs. Without an injection point, both are sent
+    /// together.
     Held,
     /// The same, and then the rival gets each lock in memory that it waits for as soon as that is free.
     FairLocks(Handover),
@@ -211,9 +216,9 @@ impl From<Fault> for SceneKind {
 pub struct Scene {
     pub(crate) requests: Order,
     pub(crate) kind: SceneKind,
-    pub(crate) aim: Option<Aim>,
+    pub(crate) point: Option<InjectionPoint>,
     /// It is the control of another scene: all is the same, but for the fault.
-    pub(crate) is_spared: bool,
+    pub(crate) is_control: bool,
     pub(crate) variation: Variation,
     /// The places of the requests that are then sent again.
     pub(crate) retries: Vec<usize>,
@@ -229,8 +234,8 @@ pub struct Scene {
 }
 
 impl Scene {
-    pub(crate) fn new(requests: Order, kind: impl Into<SceneKind>, aim: Option<Aim>) -> Self {
-        Scene { requests, kind: kind.into(), aim, ..Scene::default() }
+    pub(crate) fn new(requests: Order, kind: impl Into<SceneKind>, point: Option<InjectionPoint>) -> Self {
+        Scene { requests, kind: kind.into(), point, ..Scene::default() }
     }
 
     pub(crate) fn reference(order: &[Request], depth: Depth) -> Self {
@@ -245,8 +250,8 @@ impl Scene {
         Scene { depth, ..self.clone() }
     }
 
-    pub(crate) fn spared(&self) -> Self {
-        Scene { is_spared: true, ..self.clone() }
+    pub(crate) fn control(&self) -> Self {
+        Scene { is_control: true, ..self.clone() }
     }
 
     pub(crate) fn under(&self, strain: Strain) -> Self {
@@ -316,8 +321,8 @@ pub(crate) enum Variation {
     OtherRandomness,
     /// Another seed, and a longer wait for a lock.
     Reseeded(u64),
-    /// The first request is held at its aim, with no other meanwhile. Without an aim, the clocks leap while it runs.
-    /// A wait passes in many hops.
+    /// The first request is held at its injection point, with no other meanwhile. Without an injection point, the
+    /// clocks leap while it runs. A wait passes in many hops.
     Slow,
     /// The application is restarted first, and seeds its random generators from this number.
     RestartedBefore(u64),
@@ -333,7 +338,7 @@ pub(crate) enum Variation {
     FullRestart,
     /// These keys or files are deleted before the reads.
     Losing(Vec<Asset>),
-    /// The end is looked at while the aim is still held.
+    /// The end is looked at while the injection point is still held.
     Frozen,
 }
 

@@ -30,7 +30,7 @@ pub struct Setting {
     pub ignore: Vec<String>,
     /// Every scene waits for hours, in which jobs are retried.
     #[serde(default)]
-    pub is_patient: bool,
+    pub waits_for_jobs: bool,
     /// Every scene begins with a first start, on empty disks.
     #[serde(default)]
     pub starts_anew: bool,
@@ -58,7 +58,7 @@ pub struct Prelude {
 impl Setting {
     /// Whether its scenes last so long that no times can be compared, and that the reads add little to their cost.
     pub(crate) fn is_long(&self) -> bool {
-        self.is_patient || self.starts_anew
+        self.waits_for_jobs || self.starts_anew
     }
 
     /// The step as it is on trial.

@@ -3,9 +3,9 @@
 use seedstorm_plan::TrialKind;
 use serde::{Deserialize, Serialize};
 
-/// Which of its aims a trial takes.
+/// Which of its injection points a trial takes.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
-pub enum Aims {
+pub enum Points {
     /// Those that the trace makes likeliest. The trial belongs to the sweep of a long flow.
     Likeliest,
     /// The rest. Only plans of earlier releases have this.
@@ -17,12 +17,12 @@ pub enum Aims {
     Thorough,
 }
 
-impl Aims {
+impl Points {
     pub(crate) fn include(self, is_likely: bool) -> bool {
         match self {
-            Aims::Likeliest => is_likely,
-            Aims::Others => !is_likely,
-            Aims::All | Aims::Thorough => true,
+            Points::Likeliest => is_likely,
+            Points::Others => !is_likely,
+            Points::All | Points::Thorough => true,
         }
     }
 }
@@ -49,8 +49,8 @@ pub struct TrialSpec {
     pub other: Option<usize>,
     /// The scene that comes first.
     pub at: Option<String>,
-    /// Which aims it takes.
-    pub aims: Aims,
+    /// Which injection points it takes.
+    pub points: Points,
     /// What its run is for.
     pub role: Role,
     /// The file leaves out lost replies.
@@ -59,7 +59,7 @@ pub struct TrialSpec {
 
 impl TrialSpec {
     pub(crate) fn is_thorough(&self) -> bool {
-        self.aims == Aims::Thorough
+        self.points == Points::Thorough
     }
 
     /// Whether it only suspects.

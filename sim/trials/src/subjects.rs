@@ -2,7 +2,7 @@
 
 use crate::jobs::Jobs;
 use crate::lab::Asset;
-use crate::rehearsal::{Effect, Footprint, Part, Rehearsal, Touch};
+use crate::rehearsal::{Effect, Footprint, Rehearsal, StepProfile, Touch};
 use seedstorm_plan::TrialKind;
 use seedstorm_protocols::pattern::without_numbers;
 use seedstorm_protocols::trace::Act;
@@ -80,9 +80,9 @@ pub fn fingerprint(value: &impl Serialize) -> u64 {
     xxhash_rust::xxh3::xxh3_64(&serde_json::to_vec(value).unwrap_or_default())
 }
 
-pub(crate) fn route(part: &Part) -> &str {
-    let numbered = part.name.rsplit_once(" #").filter(|(_, number)| number.parse::<u32>().is_ok());
-    numbered.map_or(&part.name, |(route, _)| route)
+pub(crate) fn route(profile: &StepProfile) -> &str {
+    let numbered = profile.name.rsplit_once(" #").filter(|(_, number)| number.parse::<u32>().is_ok());
+    numbered.map_or(&profile.name, |(route, _)| route)
 }
 
 /// The experiments find the login of one user. Those of others write only sessions, and are dear, since they hash a password.
@@ -98,36 +98,38 @@ fn is_named_like_a_login(name: &str) -> bool {
 
 impl Rehearsal {
     fn action(&self, step: usize) -> Action<'_> {
-        let part = &self.parts[step];
-        let stored = self.data_changes(part).filter(|(asset, _)| !matches!(asset, Asset::File(..)));
-        let writes = part
+        let profile = &self.profiles[step];
+        let stored = self.data_changes(profile).filter(|(asset, _)| !matches!(asset, Asset::File(..)));
+        let writes = profile
             .own
             .iter()
-            .filter(|it| self.is_news(it) && (self.is_a_write(it) || self.is_in_a_data_file(it)));
-        let path = without_numbers(part.path.split('?').next().unwrap_or_default());
+            .filter(|it| self.is_foreground(it) && (self.is_a_write(it) || self.is_in_a_data_file(it)));
+        let path = without_numbers(profile.path.split('?').next().unwrap_or_default());
         let (stored, mut shapes) =
             (Footprint::from_iter(stored.cloned()), BTreeSet::from_iter(writes.map(|it| it.shape())));
         // All steps change a file of unknown content alike, so only their replies tell them apart.
-        if stored.is_empty() && !part.is_safe {
-            shapes.extend(part.columns.iter().map(String::as_str));
+        if stored.is_empty() && !profile.is_safe {
+            shapes.extend(profile.columns.iter().map(String::as_str));
         }
-        (&part.method, path, stored, shapes)
+        (&profile.method, path, stored, shapes)
     }
 
     /// How often a file is written depends on how full it is, so only the statements count in their order.
     fn trace(&self, step: usize) -> u64 {
-        let part = &self.parts[step];
-        let statements = part.own.iter().filter(|it| self.is_news(it) && it.file().is_none());
+        let profile = &self.profiles[step];
+        let statements = profile.own.iter().filter(|it| self.is_foreground(it) && it.file().is_none());
         let statements = Vec::from_iter(statements.map(|it| (it.shape(), it.statement.commits)));
-        let locks = part.own.iter().filter(|it| it.act == Act::Lock).count();
-        fingerprint(&(&part.name, self.action(step), statements, locks, &part.columns))
+        let locks = profile.own.iter().filter(|it| it.act == Act::Lock).count();
+        fingerprint(&(&profile.name, self.action(step), statements, locks, &profile.columns))
     }
 
     /// The name of the first step with the same route that does the same. It tells causes apart.
     pub(crate) fn action_name(&self, step: usize) -> &str {
-        let (own, action) = (route(&self.parts[step]), self.action(step));
+        let (own, action) = (route(&self.profiles[step]), self.action(step));
         self.name(
-            (0..step).find(|it| route(&self.parts[*it]) == own && self.action(*it) == action).unwrap_or(step),
+            (0..step)
+                .find(|it| route(&self.profiles[*it]) == own && self.action(*it) == action)
+                .unwrap_or(step),
         )
     }
 
@@ -137,18 +139,18 @@ impl Rehearsal {
         let is_rare = |step: &usize| {
             let action = self.action(*step);
             // Steps of which nothing is known are not known to be the same.
-            let name = (action.2.is_empty() && action.3.is_empty()).then(|| route(&self.parts[*step]));
+            let name = (action.2.is_empty() && action.3.is_empty()).then(|| route(&self.profiles[*step]));
             *counts.entry((action, name)).and_modify(|count| *count += 1).or_insert(1) <= MOST_OF_AN_ACTION
         };
-        let all = 0..self.parts.len();
+        let all = 0..self.profiles.len();
         let mut tried = Vec::from_iter(
             all.clone()
-                .filter(|it| self.parts[*it].may_write() && !self.parts[*it].is_unanswered)
+                .filter(|it| self.profiles[*it].may_write() && !self.profiles[*it].is_unanswered)
                 .filter(is_rare)
                 .take(MOST_SUBJECTS),
         );
         tried.extend(
-            all.filter(|it| self.parts[*it].effect == Effect::LogsIn && !self.stores.replicas.is_empty()),
+            all.filter(|it| self.profiles[*it].effect == Effect::LogsIn && !self.stores.replicas.is_empty()),
         );
         tried.sort_unstable();
         tried
@@ -158,45 +160,45 @@ impl Rehearsal {
     pub fn subjects(&self, load: usize) -> Vec<Subject> {
         let sessions = self.sessions();
         let changes_data = |step: usize| {
-            let part = &self.parts[step];
-            part.effect == Effect::Writes
-                && self.data_changes(part).any(|(asset, _)| !sessions.contains(asset))
+            let profile = &self.profiles[step];
+            profile.effect == Effect::Writes
+                && self.data_changes(profile).any(|(asset, _)| !sessions.contains(asset))
         };
-        let is_any_data_seen = (0..self.parts.len()).any(changes_data);
+        let is_any_data_seen = (0..self.profiles.len()).any(changes_data);
         let tried = self.tried();
         let subject = |step: usize| {
-            let part = &self.parts[step];
-            let is_on_disk = part.own.iter().any(|it| self.is_in_a_data_file(it));
+            let profile = &self.profiles[step];
+            let is_on_disk = profile.own.iter().any(|it| self.is_in_a_data_file(it));
             let is_kept = |table: &String| !self.bookkeeping.iter().any(|(it, _)| it.name() == table);
-            let commits = part.own.iter().map(|it| &it.statement);
+            let commits = profile.own.iter().map(|it| &it.statement);
             let commits =
                 commits.filter(|it| it.commits && (it.writes.is_empty() || it.writes.iter().any(is_kept)));
-            let calls = part.own.iter().any(|it| it.file().is_none());
+            let calls = profile.own.iter().any(|it| it.file().is_none());
             Subject {
                 load,
-                name: part.name.clone(),
+                name: profile.name.clone(),
                 after: (0..step)
                     .filter(|it| self.is_optional(*it))
                     .map(|it| self.name(it).to_owned())
                     .collect(),
                 can_wait: match changes_data(step) {
                     true => {
-                        part.is_safe
-                            || self.action_name(step) != part.name
-                            || is_named_like_a_login(&part.name)
+                        profile.is_safe
+                            || self.action_name(step) != profile.name
+                            || is_named_like_a_login(&profile.name)
                     }
                     false => is_any_data_seen,
                 },
                 is_incidental: is_any_data_seen && self.is_incidental_step(step),
-                cost: part.cost,
+                cost: profile.cost,
                 trace: self.trace(step),
-                is_login: part.effect == Effect::LogsIn,
+                is_login: profile.effect == Effect::LogsIn,
                 gives_a_credential: self.login_before(step + 1).last() == Some(&step),
-                is_silent: part.effect == Effect::Unknown
-                    && part.shows
-                    && (!calls || part.may_work_late)
+                is_silent: profile.effect == Effect::Unknown
+                    && profile.shows
+                    && (!calls || profile.may_work_late)
                     && is_any_data_seen,
-                has_body: part.has_body,
+                has_body: profile.has_body,
                 calls,
                 is_one_transaction: commits.count() == 1 && !is_on_disk,
                 has_replicas: !self.stores.replicas.is_empty(),
@@ -211,14 +213,14 @@ impl Rehearsal {
 
     /// The fields of a subject that say whom it meets: other steps, jobs, callbacks and users.
     fn company_of(&self, step: usize) -> Subject {
-        let part = &self.parts[step];
+        let profile = &self.profiles[step];
         let names = |steps: &[usize]| Vec::from_iter(steps.iter().map(|it| self.name(*it).to_owned()));
         let (close, distant): (Vec<_>, Vec<_>) =
             self.partners(step).into_iter().partition(|it| self.may_form_a_cycle([step, *it]));
         let fills_a_cache = |it: &&usize| {
-            self.parts[**it].effect == Effect::None
+            self.profiles[**it].effect == Effect::None
                 && self
-                    .footprint(&self.parts[**it])
+                    .footprint(&self.profiles[**it])
                     .any(|(asset, _)| matches!(asset, Asset::Keys(..)) && self.caches.contains(asset))
         };
         let is_incidental = |partner: &usize| self.is_incidental_step(*partner);
@@ -236,15 +238,15 @@ impl Rehearsal {
             followers: names(&self.rivals_of_its_jobs(step)),
             jobs: self.jobs_of(step),
             callbacks: self.may_be_called_back(step),
-            is_a_callback: part.is_a_callback,
-            has_a_second_user: signed_in.is_some() && !part.is_a_callback && !part.is_safe,
+            is_a_callback: profile.is_a_callback,
+            has_a_second_user: signed_in.is_some() && !profile.is_a_callback && !profile.is_safe,
             may_use_a_check: signed_in.is_some_and(|it| (it + 1..step).any(|it| self.is_optional(it)))
-                && self.data_changes(part).any(|(_, touch)| *touch == Touch::Added),
-            may_run_out: !part.is_safe
-                && !part.is_a_callback
+                && self.data_changes(profile).any(|(_, touch)| *touch == Touch::Added),
+            may_run_out: !profile.is_safe
+                && !profile.is_a_callback
                 && self.writes(step)
                 && (!self.is_all_stored(step)
-                    || self.data_changes(part).any(|(_, touch)| *touch != Touch::Removed)),
+                    || self.data_changes(profile).any(|(_, touch)| *touch != Touch::Removed)),
             ..Subject::default()
         }
     }
@@ -252,9 +254,9 @@ impl Rehearsal {
     /// The later steps that touch the data of a step, the likeliest first.
     fn partners(&self, step: usize) -> Vec<usize> {
         // A read that fills a cache races with whatever makes that stale.
-        let is_caching = |it: &Part| it.effect == Effect::None && self.footprint(it).next().is_some();
-        let others =
-            (0..self.parts.len()).filter(|it| *it > step && self.writes(*it) || is_caching(&self.parts[*it]));
+        let is_caching = |it: &StepProfile| it.effect == Effect::None && self.footprint(it).next().is_some();
+        let others = (0..self.profiles.len())
+            .filter(|it| *it > step && self.writes(*it) || is_caching(&self.profiles[*it]));
         let sendable = others.filter(|other| self.way_to(*other, step).is_some());
         let mut ranked = Vec::from_iter(sendable.map(|other| (self.likeness([step, other]), other)));
         ranked.sort_by(|one, other| other.0.total_cmp(&one.0));
@@ -266,9 +268,9 @@ impl Rehearsal {
     pub fn way_to(&self, step: usize, from: usize) -> Option<BTreeSet<usize>> {
         let (mut way, mut ahead) = (BTreeSet::new(), vec![step]);
         while let Some(next) = ahead.pop() {
-            for name in &self.parts[next].needs {
-                let giver = (0..next).find(|it| self.parts[*it].gives.contains(name))?;
-                let Part { shows, effect, .. } = self.parts[giver];
+            for name in &self.profiles[next].needs {
+                let giver = (0..next).find(|it| self.profiles[*it].gives.contains(name))?;
+                let StepProfile { shows, effect, .. } = self.profiles[giver];
                 (giver < from || giver > from && shows || effect == Effect::LogsIn).then_some(())?;
                 ahead.extend((giver >= from && way.insert(giver)).then_some(giver));
             }
@@ -281,25 +283,26 @@ impl Rehearsal {
         fn overlap<T: Ord>(one: &BTreeSet<T>, other: &BTreeSet<T>) -> f64 {
             one.intersection(other).count() as f64 / one.union(other).count().max(1) as f64
         }
-        let parts = pair.map(|it| &self.parts[it]);
-        let [writes, others] = parts.map(|part| {
+        let profiles = pair.map(|it| &self.profiles[it]);
+        let [writes, others] = profiles.map(|profile| {
             let changed = self
-                .footprint(part)
+                .footprint(profile)
                 .filter(|(it, _)| !matches!(it, Asset::File(..)))
                 .map(|(it, _)| it.name());
             // What SQLite reads is not heard, so any two steps that write to one database may conflict.
             let files =
-                part.own.iter().filter(|it| self.is_in_a_journal(it)).filter_map(|it| self.sqlite_of(it));
-            let named = part.own.iter().filter(|it| self.is_news(it)).flat_map(|it| &it.statement.writes);
+                profile.own.iter().filter(|it| self.is_in_a_journal(it)).filter_map(|it| self.sqlite_of(it));
+            let named =
+                profile.own.iter().filter(|it| self.is_foreground(it)).flat_map(|it| &it.statement.writes);
             let named = named
                 .map(String::as_str)
                 .filter(|name| self.bookkeeping.iter().all(|(it, _)| it.name() != *name));
             BTreeSet::from_iter(changed.chain(files).chain(named))
         });
-        let reads = parts.map(|it| {
+        let reads = profiles.map(|it| {
             BTreeSet::from_iter(it.own.iter().flat_map(|it| &it.statement.reads).map(String::as_str))
         });
-        let words = parts.map(|it| {
+        let words = profiles.map(|it| {
             BTreeSet::from_iter(
                 it.path.split('/').map(str::to_owned).chain(it.needs.iter().map(usize::to_string)),
             )
@@ -308,7 +311,7 @@ impl Rehearsal {
             overlap(&writes, &others) + (overlap(&reads[0], &others) + overlap(&writes, &reads[1])) / 4.0;
         let is_unheard = |step: &usize| {
             self.has_hidden_writes(*step)
-                && self.parts[*step].own.iter().any(|it| it.statement.calls_a_function)
+                && self.profiles[*step].own.iter().any(|it| it.statement.calls_a_function)
         };
         let is_possible =
             by_tables > 0.0 || writes.is_empty() || others.is_empty() || pair.iter().any(is_unheard);

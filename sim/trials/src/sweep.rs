@@ -61,12 +61,12 @@ impl Rehearsal {
     }
 
     fn stores_of(&self, step: usize) -> BTreeSet<Store> {
-        let part = &self.parts[step];
-        let changed = self.data_changes(part).map(|(asset, _)| asset);
+        let profile = &self.profiles[step];
+        let changed = self.data_changes(profile).map(|(asset, _)| asset);
         let changed =
             changed.filter(|asset| !matches!(asset, Asset::File(..)) && !self.session_keys.contains(asset));
         // A queue may be empty again by the time that it is read, and some stores cannot be read at all.
-        let sent = part
+        let sent = profile
             .own
             .iter()
             .filter(|event| !event.is_external && !self.is_only_for_sessions_and_caches(event));
@@ -88,7 +88,7 @@ impl Rehearsal {
 mod tests {
     use super::*;
     use crate::fixtures::{REDIS, WEB, WORKER, event, rehearsal, step_that_adds_to, write};
-    use crate::rehearsal::{Part, Touch};
+    use crate::rehearsal::{StepProfile, Touch};
     use seedstorm_protocols::Statement;
 
     #[test]
@@ -124,7 +124,7 @@ mod tests {
             ("POST /invoices/?/pay", true),
             ("POST /orders/?", true),
         ] {
-            let mut step = Part {
+            let mut step = StepProfile {
                 method: "POST".into(),
                 path: "/orders/7/pay?fast=1".into(),
                 ..step_that_adds_to("orders")

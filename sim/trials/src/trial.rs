@@ -3,14 +3,14 @@
 
 use crate::finding::{Finding, Wording, unmasked};
 use crate::judge::{Alarm, Asked, Divergence, Judge, Memory, Observations, Stop};
-use crate::kinds::{self, Aimed};
+use crate::kinds::{self, PlannedScene};
 use crate::lab::Lab;
 use crate::observation::Observation;
 use crate::player::{Player, Users};
 use crate::recipe::Recipe;
 use crate::scene::{Depth, Fault, Scene, SceneKind, Strain};
 use crate::setting::Setting;
-use crate::spec::{Aims, Role, TrialSpec};
+use crate::spec::{Points, Role, TrialSpec};
 use reports::record::{Damage, Source};
 use seedstorm_plan::TrialKind;
 use serde::Deserialize;
@@ -24,7 +24,7 @@ type Named = (String, Scene);
 
 /// How a trial has ended.
 pub enum Ending {
-    /// It has so many aims, and none that it has taken has failed.
+    /// It has so many injection points, and none that it has taken has failed.
     Passed(usize),
     /// None of its races has failed, but the application has taken their requests one at a time.
     NoOverlap,
@@ -97,13 +97,17 @@ impl TrialSpec {
     /// Where a judge begins who is to give a verdict.
     fn usual_depth(&self, setting: &Setting) -> Depth {
         let is_loose = self.kind == TrialKind::PowerLoss && setting.rehearsal.has_loose_ends(setting.step);
-        if self.needs_reads(setting) || is_loose || setting.is_patient { Depth::Shown } else { Depth::Stored }
+        if self.needs_reads(setting) || is_loose || setting.waits_for_jobs {
+            Depth::Shown
+        } else {
+            Depth::Stored
+        }
     }
 
     /// The sweep begins with the stores alone, where those tell all that its steps do. A verdict on a scene that
     /// is named takes no such shortcut.
     fn first_depth(&self, setting: &Setting) -> Depth {
-        let is_bare = self.aims == Aims::Likeliest
+        let is_bare = self.points == Points::Likeliest
             && (self.at.is_none() || self.is_scouting())
             && !kinds::is_of_service(self.kind)
             && !self.needs_reads(setting)
@@ -139,10 +143,10 @@ impl TrialSpec {
         let mut judge = self.first_judge(setting, observations)?;
         let mut all = (kind.scenes)(&mut judge, self)?;
         all.retain(|it| !self.spares_replies || it.scene.fault() != Some(Fault::LostReply));
-        judge.memory.aims = all.len();
-        let is_wanted = |aimed: &Aimed| match &self.at {
+        judge.memory.points = all.len();
+        let is_wanted = |aimed: &PlannedScene| match &self.at {
             Some(at) => !self.is_scouting() || hide(&aimed.at) == *at,
-            None => self.aims.include(aimed.is_likely),
+            None => self.points.include(aimed.is_likely),
         };
         let mut scenes = Vec::from_iter(all.into_iter().filter(is_wanted).map(|it| (hide(&it.at), it.scene)));
         scenes.sort_by_key(|(at, _)| Some(at) != self.at.as_ref());
@@ -235,7 +239,8 @@ impl<'a, L: Lab> Trial<'a, L> {
                 Err(ending) => return Ok(ending),
             };
             self.divergences.extend(self.memory.divergence.take().map(|found| (at.clone(), found)));
-            // The other aims of a job mostly show the same, and are dear. A run that refutes this one goes on to them.
+            // The other injection points of a job mostly show the same, and are dear. A run that refutes this one goes
+            // on to them.
             let is_enough =
                 spec.is_scouting() && setting.is_long() && alarms.iter().any(|it| it.flaw.fails());
             has_an_alarm |= !alarms.is_empty();
@@ -264,7 +269,7 @@ impl<'a, L: Lab> Trial<'a, L> {
         Ok(if !has_an_alarm && self.divergences.is_empty() && self.lacks_overlap() {
             Ending::NoOverlap
         } else {
-            Ending::Passed(self.aims())
+            Ending::Passed(self.points())
         })
     }
 
@@ -305,19 +310,19 @@ impl<'a, L: Lab> Trial<'a, L> {
         }
     }
 
-    /// What a scout has left for its campaign to look into, each with its aim.
+    /// What a scout has left for its campaign to look into, each with its injection point.
     pub fn divergences(&self) -> &[(String, Divergence)] {
         &self.divergences
     }
 
-    /// How many of its aims it has taken.
+    /// How many of its injection points it has taken.
     pub fn tried(&self) -> usize {
         self.judged.len()
     }
 
-    /// How many aims it has, also those that it leaves to another trial.
-    pub fn aims(&self) -> usize {
-        self.memory.aims
+    /// How many injection points it has, also those that it leaves to another trial.
+    pub fn points(&self) -> usize {
+        self.memory.points
     }
 
     /// A clause for each scene that has hit a job or a callback, or has had another starting state.

@@ -33,7 +33,7 @@ pub(super) struct Draft {
     /// The index of the workload whose flow it puts on trial.
     pub(super) on_trial: Option<usize>,
     /// Those of a first trial.
-    pub(super) aims: Option<seedstorm_trials::Aims>,
+    pub(super) aims: Option<seedstorm_trials::Points>,
     /// In a short trial: the calm after which no more of its faults are waited for.
     pub(super) settled_ms: Option<u64>,
 }

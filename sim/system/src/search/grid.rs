@@ -4,7 +4,7 @@ use super::{Search, Survey};
 use crate::system::System;
 use reports::record::{Cell, Grid, Outcome};
 use seedstorm::plan::TrialKind;
-use seedstorm_trials::{Column, columns, title, wishes};
+use seedstorm_trials::{Column, columns, planned_trials, title};
 
 impl System {
     pub(crate) fn checks_more_than_flows(&self) -> bool {
@@ -42,7 +42,7 @@ impl Search {
         {
             let cell = system.cell((subject.load, &subject.name), kind, None);
             if grid.cells.iter().all(|it| (&it.step, &it.kind) != (&cell.step, &cell.kind)) {
-                let is_wished = wishes(technique, subject).iter().any(|it| it.kind == kind);
+                let is_wished = planned_trials(technique, subject).iter().any(|it| it.kind == kind);
                 let why = if is_wished { "`[faults]` leaves it out" } else { lack };
                 grid.cells.push(Cell { outcome: Outcome::NotPossible, why: why.to_owned(), ..cell });
             }

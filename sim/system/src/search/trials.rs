@@ -1,5 +1,6 @@
-//! The trials of flows. Each technique has a list of first ones, and those come before nearly all other seeds. *The sweep*
-//! has each of them once. In a long flow it has only the likeliest trials and aims, and a second pass then has them all.
+//! The trials of flows. Each technique has a list of first ones, and those come before nearly all other seeds. *The
+//! sweep* has each of them once. In a long flow it has only the likeliest trials and injection points, and a second
+//! pass then has them all.
 
 use super::draft::{Company, Draft};
 use super::draw::Draw;
@@ -14,7 +15,7 @@ use seedstorm::plan::shortcuts::AIMS;
 use seedstorm::plan::{Kind, Knob, Past, TrialKind, WorldKnobs};
 use seedstorm::scenario::{Agenda, Item};
 pub(crate) use seedstorm_trials::Subject;
-use seedstorm_trials::{Aims, Wish, fingerprint, is_of_service, may_find_nothing, wishes};
+use seedstorm_trials::{PlannedTrial, Points, fingerprint, is_of_service, may_find_nothing, planned_trials};
 
 /// The time that a step which may be tried has in a plan.
 pub(crate) const STEP_MS: u64 = 2500;
@@ -33,10 +34,10 @@ const LONG_VISIT: usize = 24;
 /// The first family has room for so many first trials of each step.
 const TRIALS_OF_A_STEP: u64 = 28;
 const MOST_STEPS: u64 = 200;
-/// With fewer steps to try, all their aims together take little longer than the boots of a campaign.
+/// With fewer steps to try, all their injection points together take little longer than the boots of a campaign.
 const MANY_STEPS: usize = 8;
 /// The values of the knob [`AIMS`], from 1.
-pub(crate) const CHOICES_OF_AIMS: [Aims; 3] = [Aims::Likeliest, Aims::Others, Aims::All];
+pub(crate) const CHOICES_OF_AIMS: [Points; 3] = [Points::Likeliest, Points::Others, Points::All];
 /// Among the first trials after the sweep, one seed in so many is of another technique. That restarts the system again and again, so
 /// one more trial comes first for so many system calls of a start.
 const ONE_IN: u64 = 25;
@@ -61,51 +62,48 @@ impl Faults {
 
 /// A trial of a step.
 #[derive(Clone, Copy)]
-struct Wished<'a> {
+struct QueuedTrial<'a> {
     /// Among the subjects.
     place: usize,
     how: TrialKind,
     other: Option<&'a String>,
     /// `None` for a thorough trial.
-    aims: Option<Aims>,
+    aims: Option<Points>,
     /// It comes after the sweep.
     is_deferred: bool,
 }
 
 impl Target {
     /// The first trials of a technique, and then its thorough ones, which are of all rounds.
-    fn trials<'a>(&self, technique: &str, subjects: &'a [Subject]) -> [Vec<Wished<'a>>; 2] {
+    fn trials<'a>(&self, technique: &str, subjects: &'a [Subject]) -> [Vec<QueuedTrial<'a>>; 2] {
         let first_rounds = if technique == "races" { 3 } else { 2 };
-        let of = |(place, it)| wishes(technique, it).into_iter().map(move |wish| (wish, place));
+        let of = |(place, it)| planned_trials(technique, it).into_iter().map(move |planned| (planned, place));
         let mut all = Vec::from_iter(subjects.iter().enumerate().flat_map(of));
-        all.retain(|(wish, _)| self.system.faults.allows_trial(wish.kind));
+        all.retain(|(planned, _)| self.system.faults.allows_trial(planned.kind));
         // A step that is far dearer than most is the last of its round, and one that can wait comes a round later.
         let mut costs = Vec::from_iter(subjects.iter().map(|it| it.cost));
         costs.sort_unstable();
         let is_dear = |place: usize| subjects[place].cost > DEAR * costs[costs.len() / 2];
-        all.sort_by_key(|(Wish { round, .. }, place)| {
+        all.sort_by_key(|(PlannedTrial { round, .. }, place)| {
             let delay = usize::from(is_dear(*place)) + 3 * usize::from(subjects[*place].can_wait);
             (*round >= first_rounds, 2 * round + delay)
         });
-        let first = all.partition_point(|(wish, _)| wish.round < first_rounds);
-        let wished = |&(Wish { kind, rival, .. }, place): &(Wish<'a>, usize), aims, is_deferred| Wished {
-            place,
-            how: kind,
-            other: rival,
-            aims,
-            is_deferred,
-        };
+        let first = all.partition_point(|(planned, _)| planned.round < first_rounds);
+        let queued =
+            |&(PlannedTrial { kind, rival, .. }, place): &(PlannedTrial<'a>, usize), aims, is_deferred| {
+                QueuedTrial { place, how: kind, other: rival, aims, is_deferred }
+            };
         let (first, mut wanted) = (&all[..first], Vec::new());
         if subjects.len() < MANY_STEPS {
-            wanted.extend(first.iter().map(|it| wished(it, Some(Aims::All), false)));
+            wanted.extend(first.iter().map(|it| queued(it, Some(Points::All), false)));
         } else {
             wanted.extend(
-                first.iter().filter(|it| it.0.is_likely).map(|it| wished(it, Some(Aims::Likeliest), false)),
+                first.iter().filter(|it| it.0.is_likely).map(|it| queued(it, Some(Points::Likeliest), false)),
             );
             let later = first.iter().filter(|it| it.0.kind != TrialKind::Lag);
-            wanted.extend(later.map(|it| wished(it, Some(Aims::All), true)));
+            wanted.extend(later.map(|it| queued(it, Some(Points::All), true)));
         }
-        [wanted, all.iter().map(|it| wished(it, None, false)).collect()]
+        [wanted, all.iter().map(|it| queued(it, None, false)).collect()]
     }
 }
 
@@ -115,7 +113,7 @@ impl Draw<'_> {
         let [first, thorough] = self.target.trials(technique, subjects);
         self.breadth = first.len() as u64;
         let later = || thorough.get((self.turn - self.breadth).checked_rem(thorough.len() as u64)? as usize);
-        let Wished { place, how, other, aims, .. } = *first.get(self.turn as usize).or_else(later)?;
+        let QueuedTrial { place, how, other, aims, .. } = *first.get(self.turn as usize).or_else(later)?;
         let Subject { load, name, after, .. } = subjects[place].clone();
         let (other, after) = (other.cloned(), Some(after));
         let trial = Action::FlowTrial { step: name, how, other, at: None, thorough: aims.is_none(), after };
@@ -164,10 +162,10 @@ impl Target {
 }
 
 impl Search {
-    /// All first trials with their turns: the sweep, and then the other aims. Each technique comes as often as it weighs.
-    /// In a long flow, each request races with itself and is broken off before any has a rival or a prelude.
-    /// Its sweep has few trials of service. Elsewhere those come last, since damage to data weighs more.
-    fn first_trials<'a>(&self, survey: &'a Survey) -> Vec<(&'static Technique, u64, Wished<'a>)> {
+    /// All first trials with their turns: the sweep, and then the other injection points. Each technique comes as often
+    /// as it weighs. In a long flow, each request races with itself and is broken off before any has a rival or a
+    /// prelude. Its sweep has few trials of service. Elsewhere those come last, since damage to data weighs more.
+    fn first_trials<'a>(&self, survey: &'a Survey) -> Vec<(&'static Technique, u64, QueuedTrial<'a>)> {
         let mut all = Vec::new();
         for technique in self.techniques().filter(|it| it.class == Class::Flows) {
             let [first, _] = self.target.trials(technique.name, &survey.subjects);
@@ -175,12 +173,12 @@ impl Search {
             let first_job = first.iter().position(|it| it.how == TrialKind::JobCrash).map(|it| it as u64);
             all.extend((0_u64..).zip(first).map(|(turn, it)| {
                 let waits = match it.how {
-                    _ if it.aims != Some(Aims::Likeliest) => 0,
+                    _ if it.aims != Some(Points::Likeliest) => 0,
                     // The jobs of one application mostly share their queue, and how they are acknowledged.
                     TrialKind::JobCrash if first_job == Some(turn) => 0,
                     _ => u8::from(it.other.is_some() || may_find_nothing(it.how) || is_of_service(it.how)),
                 };
-                let is_last = is_of_service(it.how) && it.aims != Some(Aims::Likeliest);
+                let is_last = is_of_service(it.how) && it.aims != Some(Points::Likeliest);
                 let place = turn.checked_sub(swept).unwrap_or(turn) * 1000 / technique.weights[0];
                 ((turn >= swept, is_last, waits, place), (technique, turn, it))
             }));
@@ -243,11 +241,11 @@ impl Search {
         self.first_trials(survey).iter().map(|it| self.cell(&it.2, survey)).collect()
     }
 
-    fn cell(&self, wished: &Wished<'_>, survey: &Survey) -> Cell {
-        let own = &survey.subjects[wished.place];
+    fn cell(&self, queued: &QueuedTrial<'_>, survey: &Survey) -> Cell {
+        let own = &survey.subjects[queued.place];
         Cell {
-            is_of_the_sweep: !wished.is_deferred,
-            ..self.target.system.cell((own.load, &own.name), wished.how, wished.other)
+            is_of_the_sweep: !queued.is_deferred,
+            ..self.target.system.cell((own.load, &own.name), queued.how, queued.other)
         }
     }
 
@@ -261,13 +259,13 @@ impl Search {
         let swept = trials.iter().filter(|it| !it.2.is_deferred).count() as u64;
         let seeds =
             (0..).filter(|seed| !self.target.is_survey(*seed) && self.place_of(*seed, swept, survey).1);
-        let item = |((.., it), seed): ((_, _, Wished<'_>), u64)| {
+        let item = |((.., it), seed): ((_, _, QueuedTrial<'_>), u64)| {
             let own = &survey.subjects[it.place];
             let rival =
                 survey.subjects.iter().find(|other| other.load == own.load && Some(&other.name) == it.other);
             let traces = Vec::from_iter([own].into_iter().chain(rival).map(|it| it.trace));
             let aims =
-                (1 + u64::from(it.other.is_some())) * if it.aims == Some(Aims::Likeliest) { 1 } else { 3 };
+                (1 + u64::from(it.other.is_some())) * if it.aims == Some(Points::Likeliest) { 1 } else { 3 };
             let fingerprint = fingerprint(&(&traces, it.how, it.other, it.aims));
             Item {
                 seed,

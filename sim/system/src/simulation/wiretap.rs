@@ -10,7 +10,7 @@ use seedstorm::guest::threads::caller::{self, Order};
 use seedstorm::plan::model::Deed;
 use seedstorm_protocols::sqlite;
 use seedstorm_protocols::trace::{Act, Event, FILE_READ, Listener, Peer, Trace, Write};
-use seedstorm_trials::{Aim, Call, Fault, Sample};
+use seedstorm_trials::{Call, Fault, InjectionPoint, Sample};
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
 use std::sync::{Arc, Weak};
@@ -22,7 +22,7 @@ const MOST_CALLS: usize = 16;
 #[derive(Default)]
 pub(super) struct Wiretap {
     pub(super) trace: Trace,
-    pub(super) trap: Option<(Aim, Fault)>,
+    pub(super) trap: Option<(InjectionPoint, Fault)>,
     /// The place among the events of the statement that the trap has caught.
     pub(super) caught: Option<usize>,
     /// The event whose stack is wanted, and whether its scene has begun.
@@ -37,7 +37,7 @@ pub(super) struct Wiretap {
     outage: Option<(Peer, u64)>,
     /// The server that answers nothing.
     silence: Option<Peer>,
-    /// When the machine of the aim has called that, or the server that is away.
+    /// When the machine of the injection point has called that, or the server that is away.
     pub(super) attempts: Vec<u64>,
     /// While all calls are held, the connections that have had one.
     held_calls: Option<BTreeSet<u64>>,
@@ -112,7 +112,7 @@ pub(super) fn remove(world: &World) {
 
 impl Wiretap {
     /// A new trap has caught nothing yet.
-    pub(super) fn set_trap(&mut self, trap: Option<(Aim, Fault)>) {
+    pub(super) fn set_trap(&mut self, trap: Option<(InjectionPoint, Fault)>) {
         if trap.is_some() {
             (self.caught, self.attempts) = (None, Vec::new());
         }
@@ -124,7 +124,7 @@ impl Wiretap {
         held.into_iter().flatten().for_each(|connection| world.let_go(connection));
     }
 
-    /// Notes a call in vain, unless another machine makes it than the one of the aim.
+    /// Notes a call in vain, unless another machine makes it than the one of the injection point.
     fn note_an_attempt(&mut self, write: &Write<'_>) {
         let aimed = self.caught.and_then(|it| self.trace.events.get(it));
         self.attempts.extend(aimed.filter(|it| it.actor == write.machines[0]).map(|_| write.at_ns));
@@ -133,7 +133,7 @@ impl Wiretap {
     /// Ends an outage, a silence or a hold.
     pub(super) fn release(&mut self, world: &World) {
         (self.outage, self.silence, self.hold, self.locked_out) = (None, None, None, None);
-        let holds = |it: &&(Aim, Fault)| {
+        let holds = |it: &&(InjectionPoint, Fault)| {
             matches!(
                 it.1,
                 Fault::Hold | Fault::Delay | Fault::Stall | Fault::Overlap | Fault::Stop | Fault::Start

@@ -4,7 +4,7 @@ use crate::judge::{Judge, Memory, Observations};
 use crate::lab::{Asset, Lab};
 use crate::player::Player;
 use crate::player::user::ask;
-use crate::rehearsal::{Effect, Part, Rehearsal};
+use crate::rehearsal::{Effect, Rehearsal, StepProfile};
 use crate::setting::Setting;
 use crate::trial::answer;
 use seedstorm_load::walk::Walk;
@@ -16,11 +16,11 @@ use std::collections::{BTreeMap, BTreeSet};
 const MOST_ALONE: usize = 6;
 
 /// Whether a step looks for keys, reads something else, and then changes nothing but those keys.
-fn may_fill_a_cache(all: &Rehearsal, part: &Part) -> bool {
-    let read = BTreeSet::from_iter(part.own.iter().flat_map(|it| &it.statement.reads).map(String::as_str));
-    let changed = BTreeSet::from_iter(all.footprint(part).map(|(asset, _)| asset));
+fn may_fill_a_cache(all: &Rehearsal, profile: &StepProfile) -> bool {
+    let read = BTreeSet::from_iter(profile.own.iter().flat_map(|it| &it.statement.reads).map(String::as_str));
+    let changed = BTreeSet::from_iter(all.footprint(profile).map(|(asset, _)| asset));
     let has_another_source = read.len() > changed.len() || !all.stores.sqlite.is_empty();
-    part.effect == Effect::Writes
+    profile.effect == Effect::Writes
         && has_another_source
         && changed.iter().all(|it| matches!(it, Asset::Keys(..)) && read.contains(it.name()))
 }
@@ -41,18 +41,20 @@ async fn is_refused_if_repeated(lab: &impl Lab, step: usize, walk: &Walk) -> boo
 
 /// Whether the experiment may delete a file, after which the application is restarted.
 pub(super) fn may_restart(all: &Rehearsal) -> bool {
-    let reads = all.parts.iter().filter(|it| it.is_safe);
+    let reads = all.profiles.iter().filter(|it| it.is_safe);
     reads.flat_map(|it| all.footprint(it)).any(|(asset, _)| matches!(asset, Asset::File(..)))
 }
 
 /// At the end of the visit, with what its user has there.
 pub(super) async fn find(lab: &impl Lab, all: &Rehearsal, walk: Walk) -> BTreeSet<Asset> {
     let (mut all, mut of_reads) = (all.clone(), Vec::new());
-    for number in 0..all.parts.len() {
-        let part = &all.parts[number];
-        if part.is_safe || may_fill_a_cache(&all, part) && !is_refused_if_repeated(lab, number, &walk).await {
-            of_reads.extend(all.footprint(&all.parts[number]).map(|(asset, _)| asset.clone()));
-            all.parts[number].shows |= !all.parts[number].is_safe;
+    for number in 0..all.profiles.len() {
+        let profile = &all.profiles[number];
+        if profile.is_safe
+            || may_fill_a_cache(&all, profile) && !is_refused_if_repeated(lab, number, &walk).await
+        {
+            of_reads.extend(all.footprint(&all.profiles[number]).map(|(asset, _)| asset.clone()));
+            all.profiles[number].shows |= !all.profiles[number].is_safe;
         }
     }
     let (all, of_reads) = (&all, of_reads.iter());
@@ -61,7 +63,7 @@ pub(super) async fn find(lab: &impl Lab, all: &Rehearsal, walk: Walk) -> BTreeSe
     if candidates.is_empty() {
         return BTreeSet::new();
     }
-    let (step, mut observations) = (all.parts.len(), Observations::default());
+    let (step, mut observations) = (all.profiles.len(), Observations::default());
     let setting = Setting { rehearsal: all.clone(), step, now_ms: lab.date_ms(), ..Setting::default() };
     let player = Player::new(lab, &setting, walk.into());
     let mut are_caches = async |assets: &[Asset]| {
@@ -82,8 +84,9 @@ pub(super) async fn find(lab: &impl Lab, all: &Rehearsal, walk: Walk) -> BTreeSe
     let mut groups = groups(&candidates);
     groups.retain(|it| it.len() < candidates.len());
     // What a write changes too is the likeliest to be data, as the sessions are.
-    let is_written =
-        |asset: &Asset| all.parts.iter().any(|it| !it.is_safe && it.changes.iter().any(|it| it.0 == *asset));
+    let is_written = |asset: &Asset| {
+        all.profiles.iter().any(|it| !it.is_safe && it.changes.iter().any(|it| it.0 == *asset))
+    };
     groups.sort_by_key(|it| !it.iter().any(is_written));
     let mut has_found_data = false;
     for (place, group) in groups.iter().enumerate().take(MOST_ALONE) {

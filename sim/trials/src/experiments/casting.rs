@@ -3,7 +3,7 @@
 use crate::jobs::is_a_worker;
 use crate::lab::Asset;
 use crate::observation::Answer;
-use crate::rehearsal::{Effect, Footprint, Part, Rehearsal, Touch};
+use crate::rehearsal::{Effect, Footprint, Rehearsal, StepProfile, Touch};
 use seedstorm_load::walk::Walk;
 use seedstorm_protocols::pattern::without_numbers;
 use seedstorm_protocols::trace::{Cause, Event, Peer};
@@ -17,21 +17,21 @@ const MANY_PAGES: usize = 6;
 /// What a worker changes while a read waits for it belongs to the last command.
 fn credit_the_jobs(all: &mut Rehearsal) {
     let mut command = None;
-    for number in 0..all.parts.len() {
-        let part = &all.parts[number];
+    for number in 0..all.profiles.len() {
+        let profile = &all.profiles[number];
         let may_write = |it: &&Event| {
             let said = &it.statement;
             !said.writes.is_empty() || said.is_opaque || said.calls_a_function || all.is_in_a_journal(it)
         };
-        let mut writers = part.own.iter().filter(may_write).map(|it| it.actor).peekable();
-        if !part.is_safe || part.redirects() {
+        let mut writers = profile.own.iter().filter(may_write).map(|it| it.actor).peekable();
+        if !profile.is_safe || profile.redirects() {
             command = Some(number);
         } else if let Some(command) = command
             && writers.peek().is_some()
-            && writers.all(|it| is_a_worker(it, &part.own, &all.fronts))
+            && writers.all(|it| is_a_worker(it, &profile.own, &all.fronts))
         {
-            let changes = std::mem::take(&mut all.parts[number].changes);
-            all.parts[command].late_changes.extend(changes);
+            let changes = std::mem::take(&mut all.profiles[number].changes);
+            all.profiles[command].late_changes.extend(changes);
         }
     }
 }
@@ -39,32 +39,37 @@ fn credit_the_jobs(all: &mut Rehearsal) {
 /// Takes away the changes that happen without any request, and finds those that happen with every request.
 pub(super) fn leave_out(all: &mut Rehearsal, answers: &[(Answer, Walk)], restless: &Footprint) {
     let (background, mut suspects) = (&all.background, Vec::new());
-    for number in 0..all.parts.len() {
-        let part = &mut all.parts[number];
+    for number in 0..all.profiles.len() {
+        let profile = &mut all.profiles[number];
         // A step that has said nothing new has changed nothing, whatever has happened meanwhile.
-        let is_active = part.late.iter().any(|it| !background.contains(it.shape()));
+        let is_active = profile.late.iter().any(|it| !background.contains(it.shape()));
         let is_own = |it: &Event| it.cause == Cause::Request && !background.contains(it.shape());
-        let has_spoken = part.own.iter().any(is_own) || !part.is_safe;
+        let has_spoken = profile.own.iter().any(is_own) || !profile.is_safe;
         // A worker may change the same things as a step, but the step then does so before its reply.
-        part.changes.retain(|it| has_spoken && (!restless.contains(it) || !part.is_safe));
-        part.late_changes.retain(|it| is_active && !restless.contains(it));
-        if !part.is_safe || part.redirects() {
+        profile.changes.retain(|it| has_spoken && (!restless.contains(it) || !profile.is_safe));
+        profile.late_changes.retain(|it| is_active && !restless.contains(it));
+        if !profile.is_safe || profile.redirects() {
             suspects.clear();
             continue;
         }
         // A page has no pause of its own, so a change after it may be the late work of any page since the last command.
         suspects.push(number);
-        if std::mem::take(&mut part.late_changes).iter().any(|(asset, _)| !matches!(asset, Asset::File(..))) {
+        if std::mem::take(&mut profile.late_changes)
+            .iter()
+            .any(|(asset, _)| !matches!(asset, Asset::File(..)))
+        {
             suspects.sort_by_key(|it| answers[*it].0.cells.len());
-            suspects.drain(..).take(MOST_SUSPECTS).for_each(|it| all.parts[it].may_work_late = true);
+            suspects.drain(..).take(MOST_SUSPECTS).for_each(|it| all.profiles[it].may_work_late = true);
         }
     }
     credit_the_jobs(all);
-    let working = Vec::from_iter(all.parts.iter().filter(|it| it.failure.is_none() && it.status.is_some()));
+    let working =
+        Vec::from_iter(all.profiles.iter().filter(|it| it.failure.is_none() && it.status.is_some()));
     let pages = Vec::from_iter(working.iter().copied().filter(|it| it.is_safe && !it.redirects()));
     let touches = Footprint::from_iter(working.iter().flat_map(|it| it.changes.iter().cloned()));
     let is_usual = |touch: &&_| {
-        let count = |parts: &[&Part]| parts.iter().filter(|it| it.changes.contains(touch)).count();
+        let count =
+            |profiles: &[&StepProfile]| profiles.iter().filter(|it| it.changes.contains(touch)).count();
         let is_in_all = 4 * count(&working) >= 3 * working.len()
             && working.last().is_some_and(|it| it.changes.contains(touch));
         2 * count(&pages) > pages.len().max(2) || is_in_all
@@ -92,48 +97,51 @@ pub(super) fn cast(all: &mut Rehearsal, answers: &[(Answer, Walk)]) {
         .and_then(|it| it.login.last().copied());
     let mut is_bookkeeping_tried = false;
     for (number, (answer, _)) in answers.iter().enumerate() {
-        let part = &all.parts[number];
+        let profile = &all.profiles[number];
         let is_same_as = |login: usize| {
             answer.sent[0] == answers[login].0.sent[0]
-                && part.changes == all.parts[login].changes
-                && (number == login || !part.changes.is_empty() && part.sets_a_cookie)
+                && profile.changes == all.profiles[login].changes
+                && (number == login || !profile.changes.is_empty() && profile.sets_a_cookie)
         };
         let (mut effect, mut shows) = match () {
-            () if part.failure.is_some() || part.status.is_none_or(|it| it >= 400 && !part.is_safe) => {
+            () if profile.failure.is_some()
+                || profile.status.is_none_or(|it| it >= 400 && !profile.is_safe) =>
+            {
                 (Effect::Failed, false)
             }
             () if login.is_some_and(is_same_as) => (Effect::LogsIn, false),
-            () => by_its_changes(all, part, answer),
+            () => by_its_changes(all, profile, answer),
         };
         // What every page changes may still be data, such as a count of views. One trial of it tells.
         let keeps_rows =
-            part.changes.iter().any(|it| all.bookkeeping.contains(it) && !matches!(it.0, Asset::File(..)));
+            profile.changes.iter().any(|it| all.bookkeeping.contains(it) && !matches!(it.0, Asset::File(..)));
         if effect == Effect::None && keeps_rows && !std::mem::replace(&mut is_bookkeeping_tried, true) {
             (effect, shows) = (Effect::Unknown, true);
         }
-        (all.parts[number].effect, all.parts[number].shows) = (effect, shows);
-        all.parts[number].is_like_a_refusal =
+        (all.profiles[number].effect, all.profiles[number].shows) = (effect, shows);
+        all.profiles[number].is_like_a_refusal =
             all.credentials.as_ref().is_some_and(|it| it.refusal.fits(answer));
     }
     // Where every request is a POST that may change something, those with the longest replies are the best reads.
     if all.reads().next().is_none() {
         let is_unknown = |step: &usize| {
-            let part = &all.parts[*step];
+            let profile = &all.profiles[*step];
             let has_a_list = answers[*step].0.rows > 1;
-            part.may_write()
-                && (has_a_list || all.data_changes(part).all(|(asset, _)| matches!(asset, Asset::File(..))))
+            profile.may_write()
+                && (has_a_list
+                    || all.data_changes(profile).all(|(asset, _)| matches!(asset, Asset::File(..))))
         };
         let unknown = Vec::from_iter((0..answers.len()).filter(is_unknown));
         let most = unknown.iter().map(|it| answers[*it].0.cells.len()).max().unwrap_or(0);
         for step in unknown.into_iter().filter(|it| 2 * answers[*it].0.cells.len() > most) {
-            all.parts[step].shows = true;
+            all.profiles[step].shows = true;
         }
     }
 }
 
 /// Beside a database, the files that many pages write are sessions, logs and compiled templates. A directory to which only
 /// one page writes may hold that page's data.
-fn writes_only_what_pages_do(all: &Rehearsal, page: &Part) -> bool {
+fn writes_only_what_pages_do(all: &Rehearsal, page: &StepProfile) -> bool {
     fn directory((asset, _): &(Asset, Touch)) -> Option<&str> {
         let Asset::File(_, path) = asset else { return None };
         let (mut directory, _) = path.rsplit_once('/')?;
@@ -143,31 +151,31 @@ fn writes_only_what_pages_do(all: &Rehearsal, page: &Part) -> bool {
         }
         Some(directory)
     }
-    let of = |part| BTreeSet::from_iter(all.data_changes(part).filter_map(directory));
-    let pages = all.parts.iter().filter(|it| it.is_safe).map(|it| (it, of(it)));
+    let of = |profile| BTreeSet::from_iter(all.data_changes(profile).filter_map(directory));
+    let pages = all.profiles.iter().filter(|it| it.is_safe).map(|it| (it, of(it)));
     let pages = Vec::from_iter(pages.filter(|it| !it.1.is_empty()));
     // The visit may load one page several times, and for several ids.
-    let route = |part: &Part| without_numbers(part.name.split(" #").next().unwrap_or_default());
+    let route = |profile: &StepProfile| without_numbers(profile.name.split(" #").next().unwrap_or_default());
     let is_shared = |own: &str| pages.iter().any(|it| it.1.contains(own) && route(it.0) != route(page));
-    let mut stored = all.parts.iter().filter(|it| !it.is_safe).flat_map(|it| all.data_changes(it));
+    let mut stored = all.profiles.iter().filter(|it| !it.is_safe).flat_map(|it| all.data_changes(it));
     pages.len() >= MANY_PAGES
         && all.data_changes(page).all(|it| directory(it).is_some_and(is_shared))
         && stored.any(|(asset, _)| matches!(asset, Asset::Table(..)))
 }
 
-fn by_its_changes(all: &Rehearsal, part: &Part, answer: &Answer) -> (Effect, bool) {
-    let changes = BTreeSet::from_iter(all.data_changes(part));
-    if part.is_safe {
-        let otherwise = if part.may_work_late { Effect::Unknown } else { Effect::None };
-        let is_incidental = !part.redirects() && writes_only_what_pages_do(all, part);
+fn by_its_changes(all: &Rehearsal, profile: &StepProfile, answer: &Answer) -> (Effect, bool) {
+    let changes = BTreeSet::from_iter(all.data_changes(profile));
+    if profile.is_safe {
+        let otherwise = if profile.may_work_late { Effect::Unknown } else { Effect::None };
+        let is_incidental = !profile.redirects() && writes_only_what_pages_do(all, profile);
         return (if changes.is_empty() || is_incidental { otherwise } else { Effect::Writes }, true);
     }
-    let own = Vec::from_iter(part.own.iter().filter(|it| all.is_news(it)));
+    let own = Vec::from_iter(profile.own.iter().filter(|it| all.is_foreground(it)));
     let is_with_a_store =
         |it: &Event| matches!(it.peer, Peer::Server(machine, _) if all.stores.machines.contains(&machine));
     if !changes.is_empty() {
         // A change after the reply may be the work of an earlier step, and a list is then still a read.
-        let is_only_late = !changes.iter().any(|it| part.changes.contains(it));
+        let is_only_late = !changes.iter().any(|it| profile.changes.contains(it));
         return (Effect::Writes, is_only_late && answer.rows > 1);
     } else if own.iter().any(|it| it.is_external && it.statement.commits) {
         return (Effect::Writes, false);
@@ -181,7 +189,7 @@ fn by_its_changes(all: &Rehearsal, part: &Part, answer: &Answer) -> (Effect, boo
         it.statement.is_opaque || is_with_a_store(it) && it.statement.writes.iter().any(is_kept)
     };
     let has_stores = !all.stores.accounts.is_empty() || !all.stores.sqlite.is_empty();
-    let has_files = all.parts.iter().any(|it| all.data_changes(it).next().is_some());
+    let has_files = all.profiles.iter().any(|it| all.data_changes(it).next().is_some());
     match () {
         () if own.iter().any(is_doubtful) || !has_stores && !has_files => (Effect::Unknown, false),
         () if own.iter().any(|it| !it.statement.reads.is_empty()) && !answer.cells.is_empty() => {
@@ -197,19 +205,19 @@ mod tests {
 
     #[test]
     fn a_page_with_a_directory_of_its_own_writes_data() {
-        let part = |name: &str, asset| Part {
+        let profile = |name: &str, asset| StepProfile {
             name: name.into(),
             is_safe: name.starts_with("GET"),
             changes: [(asset, Touch::Added)].into(),
-            ..Part::default()
+            ..StepProfile::default()
         };
         let pages =
             ('a'..='z').take(MANY_PAGES).map(|it| (format!("GET /{it}"), format!("/tmp/cache/{it}/page")));
         let downloads = ["GET /files/1", "GET /files/2 #2"].map(|it| (it.into(), "/data/downloads".into()));
-        let parts = pages.chain(downloads).map(|(name, file)| part(&name, Asset::File(0, file)));
-        let parts = parts.chain([part("POST /a", Asset::Table(1, "a".into()))]);
-        let all = Rehearsal { parts: parts.collect(), ..Rehearsal::default() };
-        let effect = |page: usize| by_its_changes(&all, &all.parts[page], &Answer::default()).0;
+        let profiles = pages.chain(downloads).map(|(name, file)| profile(&name, Asset::File(0, file)));
+        let profiles = profiles.chain([profile("POST /a", Asset::Table(1, "a".into()))]);
+        let all = Rehearsal { profiles: profiles.collect(), ..Rehearsal::default() };
+        let effect = |page: usize| by_its_changes(&all, &all.profiles[page], &Answer::default()).0;
         assert!(effect(0) == Effect::None && effect(MANY_PAGES) == Effect::Writes);
     }
 }

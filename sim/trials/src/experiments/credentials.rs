@@ -53,13 +53,13 @@ impl<L: Lab> Inquiry<'_, L> {
 
     /// Steps that carry cookies or tokens: reads before writes, and those without ids first.
     fn probes(&self) -> Vec<usize> {
-        let (parts, mut paths) = (&self.all.parts, BTreeSet::new());
+        let (profiles, mut paths) = (&self.all.profiles, BTreeSet::new());
         let carries = |it: &usize| !self.tokens(*it).is_empty() || !self.answers[*it].1.cookies().is_empty();
         let mut all = Vec::from_iter(
-            (0..parts.len()).rev().filter(|it| parts[*it].effect != Effect::Failed).filter(carries),
+            (0..profiles.len()).rev().filter(|it| profiles[*it].effect != Effect::Failed).filter(carries),
         );
-        all.retain(|it| !parts[*it].is_safe || paths.insert(&parts[*it].path));
-        all.sort_by_key(|it| (parts[*it].redirects(), parts[*it].needs.len()));
+        all.retain(|it| !profiles[*it].is_safe || paths.insert(&profiles[*it].path));
+        all.sort_by_key(|it| (profiles[*it].redirects(), profiles[*it].needs.len()));
         let (mut reads, writes): (Vec<usize>, Vec<usize>) =
             all.iter().partition(|it| self.all.can_be_reread(**it));
         reads.truncate(MOST_PROBES);
@@ -80,13 +80,16 @@ impl<L: Lab> Inquiry<'_, L> {
     /// looks like a token.
     async fn refusal_of(&self, probe: usize) -> Option<(Refusal, Walk)> {
         let mut names = Vec::from_iter(self.tokens(probe).into_iter().map(|it| it.0));
-        names.sort_by_key(|name| Reverse(self.all.parts.iter().filter(|it| it.needs.contains(name)).count()));
+        names.sort_by_key(|name| {
+            Reverse(self.all.profiles.iter().filter(|it| it.needs.contains(name)).count())
+        });
         let first = usize::from(self.answers[probe].1.cookies().is_empty());
         for count in first..=names.len() {
             let walk = self.anonymous(probe, &names[..count]);
             // A write to something that is not there, or that breaks the server, says nothing about its sender.
-            let is_about_the_user =
-                |it: &Refusal| self.all.parts[probe].shows || !matches!(it.status, Some(404 | 410 | 500..));
+            let is_about_the_user = |it: &Refusal| {
+                self.all.profiles[probe].shows || !matches!(it.status, Some(404 | 410 | 500..))
+            };
             let refusal = Refusal::between(&self.answers[probe].0, &self.send(probe, &walk).await);
             if let Some(refusal) = refusal.filter(is_about_the_user) {
                 return Some((refusal, walk));
@@ -107,7 +110,7 @@ impl<L: Lab> Inquiry<'_, L> {
             // Later steps may have deleted what a read has shown, and a write may work only once.
             let is_doubtful =
                 !is_explicit && refusal.has.is_empty() && refusal.fits(&self.send(probe, self.last).await);
-            let is_final = is_explicit && (self.all.parts[probe].shows || best.is_none());
+            let is_final = is_explicit && (self.all.profiles[probe].shows || best.is_none());
             if is_final || best.as_ref().is_none_or(|(_, _, was_doubtful)| *was_doubtful && !is_doubtful) {
                 best = Some((Credentials { probe, refusal, login: Vec::new() }, walk, is_doubtful));
             }
@@ -131,7 +134,7 @@ impl<L: Lab> Inquiry<'_, L> {
     fn names_a_resource(&self, Credentials { probe, refusal, .. }: &Credentials, anonymous: &Walk) -> bool {
         let (step, sent) = (&self.lab.steps()[*probe], &self.answers[*probe].0.sent);
         self.tokens(*probe).into_iter().any(|(name, value)| {
-            let later = || self.all.parts.iter().skip_while(|it| !it.gives.contains(&name)).skip(1);
+            let later = || self.all.profiles.iter().skip_while(|it| !it.gives.contains(&name)).skip(1);
             let is_rare = 2 * later().filter(|it| it.needs.contains(&name)).count() < later().count();
             anonymous.value(step, name) != self.last.value(step, name)
                 && sent.iter().any(|it| it.contains(value))
@@ -142,21 +145,22 @@ impl<L: Lab> Inquiry<'_, L> {
     /// Whether the visit's own user is refused for a logout. If it were for deleted data, the `login` would be the step
     /// that makes that data again. So it may change only what the last step does too, such as a log.
     async fn has_logged_out(&self, known: &Credentials, login: &[usize]) -> bool {
-        let mut changes = login.iter().flat_map(|it| self.all.data_changes(&self.all.parts[*it]));
-        changes.all(|it| self.all.parts.last().is_some_and(|last| last.changes.contains(it)))
+        let mut changes = login.iter().flat_map(|it| self.all.data_changes(&self.all.profiles[*it]));
+        changes.all(|it| self.all.profiles.last().is_some_and(|last| last.changes.contains(it)))
             && known.refusal.fits(&self.send(known.probe, self.last).await)
     }
 
     /// The steps that may give a credential, in their order. Beyond the first few, only those with a password are tried.
     fn candidates(&self, probe: usize) -> Vec<usize> {
-        let (parts, tokens) = (&self.all.parts, self.tokens(probe));
+        let (profiles, tokens) = (&self.all.profiles, self.tokens(probe));
         let gives = |it: &usize| {
-            parts[*it].sets_a_cookie || tokens.iter().any(|(name, _)| parts[*it].gives.contains(name))
+            profiles[*it].sets_a_cookie || tokens.iter().any(|(name, _)| profiles[*it].gives.contains(name))
         };
         let has_a_password = |it: &usize| self.answers[*it].0.sent[1].to_ascii_lowercase().contains("pass");
-        let mut all = Vec::from_iter(
-            (0..probe).filter(|it| parts[*it].effect != Effect::Failed && (gives(it) || !parts[*it].is_safe)),
-        );
+        let mut all =
+            Vec::from_iter((0..probe).filter(|it| {
+                profiles[*it].effect != Effect::Failed && (gives(it) || !profiles[*it].is_safe)
+            }));
         // Where no read needs the credential, it may be that of one comment, say, and the step that gives it makes data.
         let (asked, path) = (&self.lab.steps()[probe], &self.answers[probe].0.sent[0]);
         let is_in_the_path = |name: &usize| {
@@ -165,7 +169,7 @@ impl<L: Lab> Inquiry<'_, L> {
                 path.split('?').take(1).flat_map(|it| it.split('/')).any(|it| it == value)
             })
         };
-        all.retain(|it| parts[probe].shows || !parts[*it].gives.iter().any(is_in_the_path));
+        all.retain(|it| profiles[probe].shows || !profiles[*it].gives.iter().any(is_in_the_path));
         all.sort_by_key(|it| !gives(it));
         let mut more = all.split_off(all.len().min(MOST_CANDIDATES));
         more.retain(has_a_password);
@@ -191,7 +195,7 @@ impl<L: Lab> Inquiry<'_, L> {
         }
         let mut own = walk.clone();
         for form in
-            self.all.forms_of(known.probe).into_iter().filter(|_| !self.all.parts[known.probe].is_safe)
+            self.all.forms_of(known.probe).into_iter().filter(|_| !self.all.profiles[known.probe].is_safe)
         {
             self.lab.send(&form.into(), &mut own).await;
         }
@@ -200,7 +204,7 @@ impl<L: Lab> Inquiry<'_, L> {
     }
 
     async fn login(&self, known: &Credentials, anonymous: Walk) -> Option<Vec<usize>> {
-        let parts = &self.all.parts;
+        let profiles = &self.all.profiles;
         let (mut walk, mut sent) = (anonymous.clone(), BTreeSet::new());
         for candidate in self.candidates(known.probe) {
             let (own, served) = (BTreeSet::from_iter(self.with_forms(candidate)), walk);
@@ -211,12 +215,14 @@ impl<L: Lab> Inquiry<'_, L> {
                 continue;
             }
             // Most logins need only their pages. One with a second factor needs the steps before it too.
-            let pages =
-                BTreeSet::from_iter(sent.iter().copied().filter(|it| parts[*it].is_safe || *it == candidate));
+            let pages = BTreeSet::from_iter(
+                sent.iter().copied().filter(|it| profiles[*it].is_safe || *it == candidate),
+            );
             for steps in [pages, std::mem::take(&mut sent)] {
                 if let (Some(first), user) = self.follow(known, &steps, anonymous.clone()).await {
                     let again = self.follow(known, &own, user).await.0;
-                    if !parts[known.probe].shows || self.is_a_substitute(known, &first, again.as_ref()).await
+                    if !profiles[known.probe].shows
+                        || self.is_a_substitute(known, &first, again.as_ref()).await
                     {
                         return Some(steps.into_iter().collect());
                     }

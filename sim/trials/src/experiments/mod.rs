@@ -22,10 +22,10 @@ mod sessions;
 mod start;
 mod writes;
 
-use crate::lab::{Lab, Whereabouts};
+use crate::lab::{Lab, StoreLocations};
 use crate::observation::Answer;
 use crate::player::user::{go_on, pause_after};
-use crate::rehearsal::{Footprint, PAUSE, Part, Rehearsal};
+use crate::rehearsal::{Footprint, PAUSE, Rehearsal, StepProfile};
 use rt::time::sleep;
 use seedstorm_load::connection::Failure;
 use seedstorm_load::walk::{Reply, Walk};
@@ -46,7 +46,7 @@ pub async fn rehearse_aside(lab: &impl Lab) -> Result<Option<Rehearsal>, String>
     if let Some(known) = lab.recall(&()) {
         return Ok(Some(known));
     }
-    let mut known = Whereabouts::default();
+    let mut known = StoreLocations::default();
     for count in 1.. {
         let rehearsed = async {
             let starts = lab.starts();
@@ -69,16 +69,16 @@ pub async fn rehearse_aside(lab: &impl Lab) -> Result<Option<Rehearsal>, String>
 
 /// Rehearses in the run itself. `tell` gets each reply as it comes.
 pub async fn rehearse(lab: &impl Lab, tell: impl Fn(usize, Option<&Reply>)) -> Rehearsal {
-    Box::pin(visit(lab, Whereabouts::default(), false, tell)).await.unwrap_or_default()
+    Box::pin(visit(lab, StoreLocations::default(), false, tell)).await.unwrap_or_default()
 }
 
 /// An error has the stores with which to begin again.
 async fn visit(
     lab: &impl Lab,
-    known: Whereabouts,
+    known: StoreLocations,
     may_begin_again: bool,
     tell: impl Fn(usize, Option<&Reply>),
-) -> Result<Rehearsal, Whereabouts> {
+) -> Result<Rehearsal, StoreLocations> {
     let (mut walk, mut all, mut answers) = (Walk::default(), Rehearsal::default(), Vec::new());
     all.start = start::find(lab).await;
     let mut watch = Watch::begin(lab, known).await;
@@ -103,7 +103,7 @@ async fn visit(
             sleep(PAUSE).await;
         }
         let (late, answer) = (lab.with_trace(|trace| trace.take()), Answer::of(reply, [0; 2]));
-        all.parts.push(Part {
+        all.profiles.push(StepProfile {
             name: lab.hide(&step.name),
             method: step.method.clone(),
             path: step.path.clone(),
@@ -127,7 +127,7 @@ async fn visit(
             late_changes: watch.changes(lab, &late, true).await,
             own,
             late,
-            ..Part::default()
+            ..StepProfile::default()
         });
         answers.push((answer, before));
     }
@@ -157,9 +157,9 @@ async fn idle(lab: &impl Lab, watch: &mut Watch, all: &mut Rehearsal) -> Footpri
     sleep(IDLING).await;
     let last = lab.with_trace(|trace| trace.take());
     let changes = watch.changes(lab, &last, false).await;
-    if let Some(part) = all.parts.last_mut() {
-        part.late.extend(last);
-        part.late_changes.extend(changes);
+    if let Some(profile) = all.profiles.last_mut() {
+        profile.late.extend(last);
+        profile.late_changes.extend(changes);
     }
     sleep(IDLING).await;
     let idle = lab.with_trace(|trace| trace.take());

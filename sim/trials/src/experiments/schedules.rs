@@ -29,11 +29,11 @@ pub(super) async fn find(lab: &impl Lab, all: &Rehearsal) -> Schedules {
         // A program that counts its sleeps also polls.
         sleep(if all.background.is_empty() { Duration::ZERO } else { A_MINUTE }).await;
         let counted = lab.with_trace(|trace| trace.take());
-        let changes = all.parts.iter().flat_map(|it| all.data_changes(it));
+        let changes = all.profiles.iter().flat_map(|it| all.data_changes(it));
         let data = BTreeSet::from_iter(changes.map(|(asset, _)| bare(asset.name())));
         // A poller's statements are the same whether or not they find anything.
         let changes_data = |it: &Event| {
-            all.is_news(it)
+            all.is_foreground(it)
                 && (it.is_external || it.statement.writes.iter().any(|it| data.contains(bare(it))))
         };
         let names_data =
@@ -45,7 +45,7 @@ pub(super) async fn find(lab: &impl Lab, all: &Rehearsal) -> Schedules {
             change_data: heard().any(changes_data),
             are_daily: seldom.difference(&often).any(|it| data.contains(bare(it))),
             need_real_time: named.difference(&leapt).any(|it| data.contains(bare(it))),
-            echoing: echoing(heard().filter(|it| all.is_news(it) && names_data(it))),
+            echoing: echoing(heard().filter(|it| all.is_foreground(it) && names_data(it))),
             machines: heard().filter(|event| event.act == Act::Send).map(|event| event.actor).collect(),
             is_unknown: false,
             named,

@@ -3,7 +3,7 @@
 use crate::lab::Lab;
 use crate::observation::Answer;
 use crate::player::user::ask;
-use crate::rehearsal::{Effect, PAUSE, Part, Rehearsal, Replacements, SecondUser};
+use crate::rehearsal::{Effect, PAUSE, Rehearsal, Replacements, SecondUser, StepProfile};
 use crate::scene::Request;
 use crate::state::another;
 use rt::time::sleep;
@@ -28,8 +28,8 @@ pub(super) async fn find(lab: &impl Lab, all: &Rehearsal, answers: &[(Answer, Wa
                 // A form that is refused may come back with a 200, or lead to another page.
                 let is_as_usual =
                     answer.is_success && (answer.status, &answer.location) == (usual.status, &usual.location);
-                (is_as_usual || all.parts[step].is_safe).then_some(())?;
-                sleep(if all.parts[step].is_safe { PAUSE / 10 } else { PAUSE }).await;
+                (is_as_usual || all.profiles[step].is_safe).then_some(())?;
+                sleep(if all.profiles[step].is_safe { PAUSE / 10 } else { PAUSE }).await;
             }
             Some(true)
         };
@@ -67,17 +67,18 @@ fn candidates(
     answers: &[(Answer, Walk)],
     account: &[(String, String)],
 ) -> Option<Vec<SecondUser>> {
-    let (known, parts) = (all.credentials.as_ref()?, &all.parts);
+    let (known, profiles) = (all.credentials.as_ref()?, &all.profiles);
     // A sign-up that logs in cannot be sent again as it is, so it is no login.
     let gives_a_credential = |it: &usize| {
-        let part = &parts[*it];
-        !part.is_safe
-            && (part.sets_a_cookie || part.gives.iter().any(|name| parts[known.probe].needs.contains(name)))
+        let profile = &profiles[*it];
+        !profile.is_safe
+            && (profile.sets_a_cookie
+                || profile.gives.iter().any(|name| profiles[known.probe].needs.contains(name)))
     };
     let last = known.login.last().copied().or_else(|| (0..known.probe).find(gives_a_credential))?;
     let from = |first: usize| {
         let own = (first..=last)
-            .filter(|it| parts[*it].effect != Effect::Failed)
+            .filter(|it| profiles[*it].effect != Effect::Failed)
             .chain(known.login.iter().copied());
         Vec::from_iter(BTreeSet::from_iter(own.chain(all.forms_of(first))))
     };
@@ -97,7 +98,8 @@ fn candidates(
             typed(&answers[step].0).into_iter().filter(|it| own.iter().any(|own| own.value == it.value)),
         )
     };
-    match (0..last).find(|it| parts[*it].may_write() && !known.login.contains(it) && !shared(*it).is_empty())
+    match (0..last)
+        .find(|it| profiles[*it].may_write() && !known.login.contains(it) && !shared(*it).is_empty())
     {
         Some(sign_up) => {
             let (shared, every) = (shared(sign_up), typed(&answers[sign_up].0));
@@ -120,7 +122,7 @@ fn candidates(
         }
     }
     // The first user may have come in through a set-up that works only once, and somebody else may sign up later.
-    let later = (last + 1..parts.len())
+    let later = (last + 1..profiles.len())
         .filter(|it| gives_a_credential(it) && is_a_sign_up(all, *it, &answers[*it].0));
     found.extend(later.take(MOST_LATER_SIGN_UPS).map(|step| {
         way_in(all.forms_of(step).into_iter().chain([step]).collect(), changed(&typed(&answers[step].0)))
@@ -141,8 +143,9 @@ fn all_fields(body: &str) -> Vec<(usize, Field)> {
 
 /// The steps that are answered as the `login` is, on its route.
 fn steps_like(all: &Rehearsal, login: usize) -> impl Iterator<Item = usize> {
-    let form = |it: &Part| (it.method.clone(), it.path.split('?').next().map(str::to_owned), it.status);
-    (0..all.parts.len()).filter(move |it| form(&all.parts[*it]) == form(&all.parts[login]))
+    let form =
+        |it: &StepProfile| (it.method.clone(), it.path.split('?').next().map(str::to_owned), it.status);
+    (0..all.profiles.len()).filter(move |it| form(&all.profiles[*it]) == form(&all.profiles[login]))
 }
 
 /// What other users of the visit have typed into the same form as the `login`, the likeliest first. One route may serve
@@ -166,8 +169,9 @@ fn other_accounts(all: &Rehearsal, answers: &[(Answer, Walk)], login: usize) -> 
                 }
             }
         }
-        has_a_name
-            .then(|| ((lacking, !has_a_password, all.parts[step].path != all.parts[login].path), identity))
+        has_a_name.then(|| {
+            ((lacking, !has_a_password, all.profiles[step].path != all.profiles[login].path), identity)
+        })
     }));
     found.sort();
     found.dedup_by(|one, other| one.1 == other.1);
@@ -179,32 +183,32 @@ fn note_its_steps(user: &mut SecondUser, all: &Rehearsal, answers: &[(Answer, Wa
     let Some(first) = user.steps.last().copied() else { return };
     let (logins, mut jars, mut values) =
         (BTreeSet::from_iter(steps_like(all, first)), BTreeSet::new(), BTreeSet::new());
-    for (step, part) in all.parts.iter().enumerate().skip(first + 1) {
+    for (step, profile) in all.profiles.iter().enumerate().skip(first + 1) {
         let logs_in = |text: fn(&(String, String)) -> &str| {
             logins.contains(&step)
                 && user.identity.iter().all(|it| answers[step].0.sent[1].contains(text(it)))
         };
         let (is_the_first, is_the_second) = (logs_in(|it| &it.0), logs_in(|it| &it.1));
-        if part.needs.iter().any(|it| values.contains(it)) {
+        if profile.needs.iter().any(|it| values.contains(it)) {
             user.bound_steps.insert(step);
         } else if jars.contains(&senders[step]) {
             user.own_steps.insert(step);
         }
         if is_the_second {
             jars.insert(senders[step]);
-            values.extend(part.gives.iter().copied());
+            values.extend(profile.gives.iter().copied());
         } else if is_the_first {
             jars.remove(&senders[step]);
-            values.retain(|it| !part.gives.contains(it));
+            values.retain(|it| !profile.gives.contains(it));
         }
     }
 }
 
 /// Whether a step writes, has a password, and carries no value that is not from its own form.
 fn is_a_sign_up(all: &Rehearsal, step: usize, answer: &Answer) -> bool {
-    let is_from_its_form = |name| all.forms_of(step).iter().any(|it| all.parts[*it].gives.contains(name));
-    all.parts[step].may_write()
-        && all.parts[step].needs.iter().all(is_from_its_form)
+    let is_from_its_form = |name| all.forms_of(step).iter().any(|it| all.profiles[*it].gives.contains(name));
+    all.profiles[step].may_write()
+        && all.profiles[step].needs.iter().all(is_from_its_form)
         && fields(&answer.sent[1]).iter().any(|it| is_secret(&it.name))
 }
 
@@ -222,11 +226,11 @@ mod tests {
             linked: vec!["a1".into()],
             ..Answer::default()
         };
-        let parts = (0..bodies.len())
-            .map(|it| Part { path: format!("/index?page={it}"), ..Part::default() })
+        let profiles = (0..bodies.len())
+            .map(|it| StepProfile { path: format!("/index?page={it}"), ..StepProfile::default() })
             .collect();
         (
-            Rehearsal { parts, ..Rehearsal::default() },
+            Rehearsal { profiles, ..Rehearsal::default() },
             bodies.iter().map(|it| (answer(it), Walk::default())).collect(),
         )
     }
@@ -252,7 +256,7 @@ mod tests {
     fn a_user_is_no_rival_of_the_steps_that_the_visit_sends_as_that_user() {
         let (mut all, answers) =
             visit(&[ANN, "a", BOB, "own", "of another browser", "with a token", ANN, "b"]);
-        (all.parts[2].gives, all.parts[5].needs) = (vec![7], vec![7]);
+        (all.profiles[2].gives, all.profiles[5].needs) = (vec![7], vec![7]);
         let mut user = way_in(vec![0], other_accounts(&all, &answers, 0).remove(0));
         note_its_steps(&mut user, &all, &answers, &[0, 0, 0, 0, 1, 0, 0, 0]);
         assert_eq!((user.own_steps, user.bound_steps), ([3, 6].into(), [5].into()));

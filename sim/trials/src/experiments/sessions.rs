@@ -13,7 +13,7 @@ use std::collections::BTreeSet;
 pub(super) async fn find(lab: &impl Lab, rehearsal: &Rehearsal, walk: &Walk) -> BTreeSet<Asset> {
     let mut sessions = BTreeSet::new();
     let Some(credentials) = &rehearsal.credentials else { return sessions };
-    let pages = rehearsal.parts.iter().filter(|part| part.is_safe);
+    let pages = rehearsal.profiles.iter().filter(|profile| profile.is_safe);
     let changed =
         BTreeSet::from_iter(pages.flat_map(|page| rehearsal.data_changes(page)).map(|(asset, _)| asset));
     for keys in

@@ -1,6 +1,6 @@
 //! A step writes if the stores change, whatever its method, its route or its statements.
 
-use crate::lab::{Asset, Lab, Whereabouts};
+use crate::lab::{Asset, Lab, StoreLocations};
 use crate::rehearsal::{Footprint, Rehearsal, Touch};
 use crate::state::touches;
 use seedstorm_protocols::sqlite;
@@ -10,7 +10,7 @@ use std::path::Path;
 
 /// Follows the stores through a visit, and finds them on the way.
 pub(super) struct Watch {
-    pub(super) stores: Whereabouts,
+    pub(super) stores: StoreLocations,
     /// A store was first heard of in a step that may have written to it without saying so.
     pub(super) has_missed_a_store: bool,
     rows: BTreeMap<Asset, Vec<String>>,
@@ -37,7 +37,7 @@ fn is_same(one: &Account, other: &Account) -> bool {
 
 impl Watch {
     /// With the stores that are `known`, and those that were spoken to while the system started.
-    pub(super) async fn begin(lab: &impl Lab, known: Whereabouts) -> Self {
+    pub(super) async fn begin(lab: &impl Lab, known: StoreLocations) -> Self {
         let (has_missed_a_store, rows, harmless, other_files) = Default::default();
         let mut watch = Watch { stores: known, has_missed_a_store, rows, harmless, other_files };
         watch.discover(lab, &[]).await;
@@ -49,7 +49,7 @@ impl Watch {
 
     /// True if there is a new store.
     async fn discover(&mut self, lab: &impl Lab, events: &[Event]) -> bool {
-        let count = |stores: &Whereabouts| stores.accounts.len() + stores.sqlite.len();
+        let count = |stores: &StoreLocations| stores.accounts.len() + stores.sqlite.len();
         let before = count(&self.stores);
         for account in lab.with_trace(|trace| trace.accounts.clone()) {
             if !self.stores.accounts.iter().any(|known| is_same(known, &account)) {
@@ -134,10 +134,10 @@ impl Watch {
     }
 
     /// The stores without those that only the start of the system has used.
-    pub(super) fn used_in(self, visit: &Rehearsal) -> Whereabouts {
+    pub(super) fn used_in(self, visit: &Rehearsal) -> StoreLocations {
         let mut stores = self.stores;
         stores.accounts.retain(|account| visit.events().any(|it| is_with(it, account)));
-        let changed = visit.parts.iter().flat_map(|it| &it.changes).map(|(asset, _)| asset.machine());
+        let changed = visit.profiles.iter().flat_map(|it| &it.changes).map(|(asset, _)| asset.machine());
         let addressed = visit.events().filter(|it| !it.statement.writes.is_empty());
         let addressed = addressed
             .filter_map(|it| if let Peer::Server(machine, _) = it.peer { Some(machine) } else { None });

@@ -51,8 +51,8 @@ impl Wording<'_> {
         all
     }
 
-    /// Those of the first request, up to the one that was aimed at. Empty if the aim is not in SQLite.
-    pub(super) fn transactions_until_the_aim(&self, seen: &Observation) -> Vec<Transaction> {
+    /// Those of the first request, up to the one that was aimed at. Empty if the injection point is not in SQLite.
+    pub(super) fn transactions_until_the_point(&self, seen: &Observation) -> Vec<Transaction> {
         let caught = seen.caught.filter(|it| self.setting.rehearsal.sqlite_of(&seen.events[*it]).is_some());
         let Some(caught) = caught else { return Vec::new() };
         let mut all = self.transactions(seen, false);
@@ -75,7 +75,7 @@ impl Wording<'_> {
             return (seen.caught == Some(place)).then(|| self.shape(event));
         }
         let Some(database) = self.setting.rehearsal.sqlite_of(event) else { return Some(self.shape(event)) };
-        let until = self.transactions_until_the_aim(seen);
+        let until = self.transactions_until_the_point(seen);
         let number = match until.last() {
             Some(_) if seen.caught == Some(place) => until.len(),
             None if seen.caught == Some(place) => return Some(self.shape(event)),
@@ -103,7 +103,7 @@ impl Wording<'_> {
         let Some(caught) = seen.caught else { return Vec::new() };
         let (aimed, rehearsal) = (&seen.events[caught], &self.setting.rehearsal);
         let last_ns = seen.answers.iter().map(|it| it.at_ns).fold(aimed.at_ns, u64::max);
-        let last_ns = if self.setting.is_patient { u64::MAX } else { last_ns };
+        let last_ns = if self.setting.waits_for_jobs { u64::MAX } else { last_ns };
         let written =
             BTreeSet::from_iter(seen.events.iter().flat_map(|it| &it.statement.writes).map(|it| bare(it)));
         let damaged = &BTreeSet::from_iter(damage.changes.iter().filter_map(Change::table)) & &written;
@@ -114,13 +114,13 @@ impl Wording<'_> {
             if rehearsal.sqlite_of(it).is_some() {
                 return it.at_ns <= last_ns;
             }
-            let is_needless = !rehearsal.is_news(it) && !it.statement.commits
+            let is_needless = !rehearsal.is_foreground(it) && !it.statement.commits
                 || it.file().is_some() && (!is_in_a_plain_file || !rehearsal.is_in_a_data_file(it));
             let is_routine =
                 || seen.events.iter().filter(|other| other.shape() == it.shape()).count() > CONTEXT;
             let mut tables = it.statement.reads.iter().chain(&it.statement.writes);
             it.at_ns <= last_ns
-                && !(self.setting.is_patient && is_routine())
+                && !(self.setting.waits_for_jobs && is_routine())
                 && !is_needless
                 && (it.statement.is_first_write && !is_narrowed
                     || it.statement.commits
@@ -138,7 +138,7 @@ impl Wording<'_> {
             all.dedup();
             all
         };
-        let part = |all: Vec<Statement>, most: usize| {
+        let profile = |all: Vec<Statement>, most: usize| {
             let rest =
                 all.get(most).map(|it| line(it.request > 0, &format!("… and {} more", all.len() - most)));
             all.into_iter().take(most).chain(rest)
@@ -151,7 +151,7 @@ impl Wording<'_> {
         let (is_held, marked) =
             (seen.answers.len() > 1, |text: &str| Statement { is_marked: true, ..line(false, text) });
         lines.extend(
-            is_held.then(|| marked("[is held]")).into_iter().chain(part(said(meanwhile), 2 * CONTEXT)),
+            is_held.then(|| marked("[is held]")).into_iter().chain(profile(said(meanwhile), 2 * CONTEXT)),
         );
         let mark = if is_held { String::new() } else { format!("[{}] ", self.kind.words(None)) };
         lines.push(marked(&format!("{mark}{}", self.statement(seen, caught).unwrap_or_default())));
@@ -160,7 +160,7 @@ impl Wording<'_> {
             lines.push(Statement { request: 1, ..marked("[gets each lock that the other releases]") });
             return lines;
         }
-        lines.into_iter().chain(part(said(after), CONTEXT)).collect()
+        lines.into_iter().chain(profile(said(after), CONTEXT)).collect()
     }
 
     pub(super) fn story(&self, at: &str, scene: &Scene, seen: &Observation, end: String) -> Vec<Line> {
@@ -179,7 +179,7 @@ impl Wording<'_> {
             seen.answers.iter().enumerate().map(|it| (it, "")).chain(retries)
         {
             let (request, who) = (&scene.requests[place], format!("request {}", place + 1));
-            let part = &self.setting.rehearsal.parts[request.step];
+            let profile = &self.setting.rehearsal.profiles[request.step];
             let edit = match &request.body {
                 Some(_) if self.setting.prelude.pair.is_some() => " with a higher amount".to_owned(),
                 Some(_) => format!(" with {at}"),
@@ -187,7 +187,7 @@ impl Wording<'_> {
                 None if !request.replacements.is_empty() => " with a fresh value".to_owned(),
                 None => String::new(),
             };
-            say(*sent_ns, &who, format!("{} {}{edit}{again}", part.method, part.path), Tone::Plain);
+            say(*sent_ns, &who, format!("{} {}{edit}{again}", profile.method, profile.path), Tone::Plain);
             say(*at_ns, &who, format!("⇒ {}", clip(words, WIDTH)), Tone::Plain);
         }
         if let Some(aimed) = seen.caught.map(|place| &seen.events[place]) {
@@ -224,7 +224,7 @@ impl Wording<'_> {
             SceneKind::Lag => {
                 say(seen.answers[0].sent_ns, "replicas", "hear nothing for a while".into(), Tone::Fault)
             }
-            _ if self.setting.is_patient => {
+            _ if self.setting.waits_for_jobs => {
                 say(seen.at_ns, "all machines", "have had hours for leases and retries".into(), Tone::Plain)
             }
             _ => {}

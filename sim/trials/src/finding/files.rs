@@ -52,7 +52,7 @@ impl Wording<'_> {
         };
         let (write, rehearsal) = (&seen.events[place], &self.setting.rehearsal);
         let is_opened = seen.events[..place].iter().any(|it| it.act == Act::Change && it.peer == write.peer);
-        let is_renamed = rehearsal.parts[self.setting.step].own.iter().any(|it| it.act == Act::Rename);
+        let is_renamed = rehearsal.profiles[self.setting.step].own.iter().any(|it| it.act == Act::Rename);
         (write.act == Act::Write && is_opened && !is_renamed && rehearsal.sqlite_of(write).is_none())
             .then_some(write)
     }

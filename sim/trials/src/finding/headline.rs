@@ -46,34 +46,34 @@ fn is_a_key(change: &Change) -> bool {
 impl Wording<'_> {
     /// `POST /orders/7/pay` in backticks, and its operation if other steps have the same route.
     pub(super) fn request(&self, step: usize, sent: &str) -> String {
-        let parts = &self.setting.rehearsal.parts;
-        let (part, route) =
-            (&parts[step], |path: &str| path.split('?').next().unwrap_or_default().to_owned());
-        let path = (self.hide)(&route(if sent.is_empty() { &part.path } else { sent }));
+        let profiles = &self.setting.rehearsal.profiles;
+        let (profile, route) =
+            (&profiles[step], |path: &str| path.split('?').next().unwrap_or_default().to_owned());
+        let path = (self.hide)(&route(if sent.is_empty() { &profile.path } else { sent }));
         let piece =
             |it: &str| if it.len() >= 16 && is_random(it) { clip(it, SHOWN_LETTERS) } else { it.to_owned() };
         let path = shortened(&Vec::from_iter(path.split('/').map(piece)).join("/")).replace('`', "'");
-        let is_shared = parts
+        let is_shared = profiles
             .iter()
-            .filter(|it| it.method == part.method && route(&it.path) == route(&part.path))
+            .filter(|it| it.method == profile.method && route(&it.path) == route(&profile.path))
             .count()
             > 1;
         // Where one script serves all pages, the first parameter says which.
-        let page = part.path.split_once('?').and_then(|it| it.1.split('&').next()).filter(|it| {
+        let page = profile.path.split_once('?').and_then(|it| it.1.split('&').next()).filter(|it| {
             is_shared
-                && !part.name.contains('(')
+                && !profile.name.contains('(')
                 && it.chars().all(|it| it.is_ascii_alphabetic() || "=_-".contains(it))
         });
         let path = path
             + &page.map(|it| format!("?{}", clip(&(self.hide)(it), LONGEST_PATH / 2))).unwrap_or_default();
         // A recorded step is named by its route, and by its operation if the importer has found one.
-        let operation = match part.name.strip_prefix(&format!("{} /", part.method)) {
+        let operation = match profile.name.strip_prefix(&format!("{} /", profile.method)) {
             Some(rest) => {
                 rest.split(" #").next().and_then(|it| it.split_once(' ')).map(|it| format!(" {}", it.1))
             }
-            None => is_shared.then(|| format!(" ({})", part.name)),
+            None => is_shared.then(|| format!(" ({})", profile.name)),
         };
-        format!("`{} {path}`{}", part.method, operation.unwrap_or_default())
+        format!("`{} {path}`{}", profile.method, operation.unwrap_or_default())
     }
 
     pub(super) fn requests(&self, alarm: &Alarm, seen: &Observation) -> Vec<String> {
@@ -96,7 +96,7 @@ impl Wording<'_> {
             Some(Peer::Server(server, _)) => format!("`{}`", machines[*server]),
             _ => "a server".to_owned(),
         };
-        let is_in_a_job = self.setting.is_patient && !self.setting.rehearsal.has_hit_the_request(seen);
+        let is_in_a_job = self.setting.waits_for_jobs && !self.setting.rehearsal.has_hit_the_request(seen);
         let during = if is_in_a_job { format!("in the job of {own}") } else { format!("during {own}") };
         let one = match (self.kind, scene.fault(), &all[..]) {
             (TrialKind::EdgeValues, ..) => format!("{own} with `{at}`"),

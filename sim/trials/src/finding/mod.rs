@@ -39,7 +39,7 @@ pub struct Finding {
     pub checker: &'static str,
     /// It is a failure, and not only a warning.
     pub fails: bool,
-    /// Its aim, as a case names it.
+    /// Its injection point, as a case names it.
     pub at: String,
     /// One bit for each kind of harm, the worst the highest: something stuck or promised, and rows that are lost,
     /// changed or added.

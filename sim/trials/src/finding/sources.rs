@@ -131,14 +131,14 @@ impl Wording<'_> {
         let is_a_commit = events[caught].act == Act::Send && !events[caught].statement.does_work;
         let first =
             (0..caught).filter(is_with_it).find(|it| is_a_commit && !events[*it].statement.writes.is_empty());
-        let mut unheard = self.transactions_until_the_aim(seen);
+        let mut unheard = self.transactions_until_the_point(seen);
         let first = first.or(unheard.pop().map(|it| it.write));
-        let aim = first.or(Some(caught).filter(|it| !is_a_commit && events[*it].act != Act::Callback));
+        let point = first.or(Some(caught).filter(|it| !is_a_commit && events[*it].act != Act::Callback));
         if alarm.scene.is_a_race() {
             let write = writes.iter().min_by_key(|it| (**it != caught, **it < caught && !is_with_it(it)));
             let write = write
                 .map(|it| ("The write", *it))
-                .or(aim.map(|it| ("The write that the other request overtakes", it)));
+                .or(point.map(|it| ("The write that the other request overtakes", it)));
             let read = self.stale_read(alarm, seen, lead, all).map(|it| ("The read that goes stale", it));
             return write.into_iter().chain(read).collect();
         }
@@ -153,10 +153,10 @@ impl Wording<'_> {
         } else {
             "Where it is held"
         };
-        let aim = aim.filter(|it| Some(it) != done).map(|it| (role, it));
+        let point = point.filter(|it| Some(it) != done).map(|it| (role, it));
         let stays =
             unheard.first().filter(|_| unheard.len() == 1).map(|it| ("The write that stays", it.write));
-        done.map(|it| ("The write", *it)).or(stays).into_iter().chain(aim).collect()
+        done.map(|it| ("The write", *it)).or(stays).into_iter().chain(point).collect()
     }
 
     /// A read of the held request, of a table that its rival then writes.
@@ -190,7 +190,7 @@ impl Wording<'_> {
             .find_map(|it| all.of(&Scene::reference(&turned, it)))
             .and_then(|serial| {
                 let is_said = |it: &Event| {
-                    it.act == Act::Send && it.statement.does_work && self.setting.rehearsal.is_news(it)
+                    it.act == Act::Send && it.statement.does_work && self.setting.rehearsal.is_foreground(it)
                 };
                 let second = serial.get().answers.get(1)?;
                 let mut later = serial
@@ -221,7 +221,9 @@ impl Wording<'_> {
         let is_a_sibling = |it: &usize| {
             let own = &events[*it];
             (unheard.contains(it)
-                || own.act == Act::Send && own.statement.does_work && self.setting.rehearsal.is_news(own))
+                || own.act == Act::Send
+                    && own.statement.does_work
+                    && self.setting.rehearsal.is_foreground(own))
                 && own.actor == events[first].actor
                 && !seen.is_of_the_rival(own)
                 && wanted.iter().all(|own| own.1 != *it)
@@ -241,7 +243,7 @@ impl Wording<'_> {
     ) -> Vec<(Scene, &Event)> {
         let rehearsal = &self.setting.rehearsal;
         let is_given =
-            |name: &usize| rehearsal.parts[..self.setting.step].iter().any(|it| it.gives.contains(name));
+            |name: &usize| rehearsal.profiles[..self.setting.step].iter().any(|it| it.gives.contains(name));
         let is_new = |it: &Event| seen.events.iter().all(|own| own.shape() != it.shape());
         let fits = |it: &&Event| match it.act {
             _ if it.actor != like.actor || it.peer != like.peer && it.file().is_none() => false,
@@ -250,22 +252,23 @@ impl Wording<'_> {
             act => writes && act == like.act && it.file().is_some() == like.file().is_some(),
         };
         // Steps that send much the same to one route have one handler.
-        let request = |it: usize| (&rehearsal.parts[it].method, rehearsal.parts[it].path.split('?').next());
+        let request =
+            |it: usize| (&rehearsal.profiles[it].method, rehearsal.profiles[it].path.split('?').next());
         let tables =
-            |it: usize| BTreeSet::from_iter(rehearsal.data_changes(&rehearsal.parts[it]).map(|it| &it.0));
+            |it: usize| BTreeSet::from_iter(rehearsal.data_changes(&rehearsal.profiles[it]).map(|it| &it.0));
         let is_alike = |it: usize| {
             rehearsal.action_name(it) == rehearsal.action_name(step)
                 || request(it) == request(step) && tables(it) == tables(step)
         };
-        let others = (0..rehearsal.parts.len()).filter(|it| !is_alike(*it));
+        let others = (0..rehearsal.profiles.len()).filter(|it| !is_alike(*it));
         let sendable = others.filter(|it| {
-            rehearsal.parts[*it].failure.is_none() && rehearsal.parts[*it].needs.iter().all(is_given)
+            rehearsal.profiles[*it].failure.is_none() && rehearsal.profiles[*it].needs.iter().all(is_given)
         });
         // A layer over the database has one function for each verb.
         let unlikeness =
             |it: &Event| (!is_new(it), it.shape().split(' ').next() != like.shape().split(' ').next());
         let mut all = Vec::from_iter(sendable.filter_map(|it| {
-            Some((it, rehearsal.parts[it].own.iter().filter(fits).min_by_key(|it| unlikeness(it))?))
+            Some((it, rehearsal.profiles[it].own.iter().filter(fits).min_by_key(|it| unlikeness(it))?))
         }));
         all.sort_by_key(|(it, event)| {
             (unlikeness(event), rehearsal.writes(*it) != writes, *it < step, it.abs_diff(step))
@@ -369,9 +372,9 @@ mod tests {
     /// Each frame is a file, a line and a function. One in `site` is installed.
     fn stack(text: &str) -> Stack {
         let frame = |text: &str| {
-            let parts = Vec::from_iter(text.split(':'));
+            let profiles = Vec::from_iter(text.split(':'));
             let (file, line, function) =
-                (parts[0].to_owned(), parts[1].parse().unwrap(), parts[2].to_owned());
+                (profiles[0].to_owned(), profiles[1].parse().unwrap(), profiles[2].to_owned());
             (Frame { file, line, function, ..Frame::default() }, text.starts_with("site"))
         };
         text.split_whitespace().map(frame).collect()

@@ -59,15 +59,19 @@ impl Rehearsal {
     /// Whether many steps add to a table beside their real work, and none edits it or reads it.
     fn is_only_appended_to(&self, table: &str) -> bool {
         let writers =
-            Vec::from_iter((0..self.parts.len()).filter(|it| self.parts[*it].effect == Effect::Writes));
+            Vec::from_iter((0..self.profiles.len()).filter(|it| self.profiles[*it].effect == Effect::Writes));
         let changes = |step: usize| {
-            self.data_changes(&self.parts[step]).map(|(it, touch)| (bare(it.name()) == table, touch))
+            self.data_changes(&self.profiles[step]).map(|(it, touch)| (bare(it.name()) == table, touch))
         };
         let adders =
             Vec::from_iter(writers.iter().filter(|it| changes(**it).any(|it| it == (true, &Touch::Added))));
         let uses_it = |step: &usize| {
             changes(*step).any(|it| matches!(it, (true, Touch::Updated(_))))
-                || self.parts[*step].own.iter().flat_map(|it| &it.statement.reads).any(|it| bare(it) == table)
+                || self.profiles[*step]
+                    .own
+                    .iter()
+                    .flat_map(|it| &it.statement.reads)
+                    .any(|it| bare(it) == table)
         };
         let is_a_side_line = BTreeSet::from_iter(adders.iter().map(|it| self.action_name(**it))).len()
             >= FEWEST_APPENDERS
@@ -91,7 +95,7 @@ impl Wording<'_> {
         let rehearsal = &self.setting.rehearsal;
         let shown = Vec::from_iter(changes.iter().filter(|it| it.source() == Source::Read));
         let is_behind = |change: &Change, own: &Change| {
-            let read = rehearsal.read_of(own).into_iter().flat_map(|it| &rehearsal.parts[it].own);
+            let read = rehearsal.read_of(own).into_iter().flat_map(|it| &rehearsal.profiles[it].own);
             let value =
                 |it: &Change| it.got.as_ref().zip(it.column()).and_then(|(row, it)| row.get(it).cloned());
             let is_alike = (change.got.is_some(), change.wanted.is_some(), value(change))
@@ -163,11 +167,11 @@ impl Wording<'_> {
     pub(super) fn rank(&self, alarm: &Alarm, seen: &Observation, lead: Option<&Change>) -> (u8, String) {
         let rehearsal = &self.setting.rehearsal;
         let builds_on = |table: &str| {
-            (self.setting.step + 1..rehearsal.parts.len()).filter(|it| rehearsal.writes(*it)).any(|step| {
-                let part = &rehearsal.parts[step];
-                part.own.iter().flat_map(|it| &it.statement.reads).any(|it| bare(it) == table)
+            (self.setting.step + 1..rehearsal.profiles.len()).filter(|it| rehearsal.writes(*it)).any(|step| {
+                let profile = &rehearsal.profiles[step];
+                profile.own.iter().flat_map(|it| &it.statement.reads).any(|it| bare(it) == table)
                     || rehearsal
-                        .data_changes(part)
+                        .data_changes(profile)
                         .any(|(it, touch)| bare(it.name()) == table && *touch != Touch::Added)
             })
         };
@@ -227,7 +231,7 @@ impl Wording<'_> {
     /// Whether no one transaction can hold all that the step does.
     fn has_several_effects(&self, seen: &Observation, changes: &[Change]) -> bool {
         let rehearsal = &self.setting.rehearsal;
-        let written = seen.events.iter().filter(|it| it.statement.commits && rehearsal.is_news(it));
+        let written = seen.events.iter().filter(|it| it.statement.commits && rehearsal.is_foreground(it));
         BTreeSet::from_iter(written.map(|it| &it.peer)).len() > 1
             || changes.iter().any(|it| it.call().is_some())
             || rehearsal.has_jobs(self.setting.step)
@@ -242,7 +246,7 @@ impl Wording<'_> {
         let (rehearsal, is_more) = (&self.setting.rehearsal, lead.is_some_and(|it| it.wanted.is_none()));
         let is_a_call = lead.is_some_and(|it| it.call().is_some());
         let removes =
-            |step: usize| rehearsal.data_changes(&rehearsal.parts[step]).any(|it| it.1 == Touch::Removed);
+            |step: usize| rehearsal.data_changes(&rehearsal.profiles[step]).any(|it| it.1 == Touch::Removed);
         let has_two_steps = scene.requests.iter().any(|it| it.step != self.setting.step);
         let has_rows = lead.is_some_and(|it| it.table().is_some());
         match (self.kind, flaw) {
@@ -293,7 +297,7 @@ impl Wording<'_> {
             }
             _ if is_more && !scene.retries.is_empty()
                 || scene.fault() == Some(Fault::LostReply)
-                || self.setting.is_patient =>
+                || self.setting.waits_for_jobs =>
             {
                 "make the writes one transaction, with an idempotency key or a unique constraint that stops a second attempt."
             }

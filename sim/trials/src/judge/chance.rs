@@ -5,7 +5,7 @@
 //! These experiments do, and they are dear, so they are made only before a trial fails.
 
 use super::draws::is_in_small_numbers;
-use super::references::Lesson;
+use super::references::MaskSource;
 use super::{Alarm, Asked, Damage, Flaw, Judge, NEVER_FINISHED, Seen, is_shown, is_stored, overlaps};
 use crate::rehearsal::Rehearsal;
 use crate::scene::{Depth, Order, Scene, Variation};
@@ -42,14 +42,14 @@ impl Judge<'_> {
         let usual = Scene::reference(&damage.order, Depth::Shown);
         // If nothing has happened since the fault, nothing was timed or drawn.
         let has_gone_on = alarm.flaw != Flaw::NotOnce(NEVER_FINISHED);
-        let may_be_overtaken = self.setting.is_patient
+        let may_be_overtaken = self.setting.waits_for_jobs
             && (self.rehearsal().has_hit_the_request(&seen)
                 || seen.events.iter().any(|it| it.act == Act::Callback));
         // How long a step has taken may be stored or shown.
         let has_numbers = has_gone_on
             && damage.changes.iter().any(|it| it.is_only_in(|values| values.into_iter().any(has_digit)));
-        let slow = scene.aim.clone().map(Some).into_iter().chain([None]).filter(|_| has_numbers);
-        let slow = slow.map(|aim| Scene { aim, ..usual.varied(Variation::Slow) });
+        let slow = scene.point.clone().map(Some).into_iter().chain([None]).filter(|_| has_numbers);
+        let slow = slow.map(|point| Scene { point, ..usual.varied(Variation::Slow) });
         let are_small = scene.is_a_race() && damage.changes.iter().all(is_in_small_numbers);
         let restarts = match () {
             () if !has_gone_on || self.is_beyond_chance(seen, &damage)? => 0,
@@ -87,8 +87,8 @@ impl Judge<'_> {
                 if are_small && !is_slow {
                     self.learn_the_drawn_columns([one, other])?;
                 }
-                let lesson = if is_slow { Lesson::Timing } else { Lesson::Equal };
-                self.learn(Depth::Shown, lesson([one.0, other.0]));
+                let source = if is_slow { MaskSource::Timing } else { MaskSource::Equal };
+                self.learn(Depth::Shown, source([one.0, other.0]));
                 damage = self.nearest(seen, (orders, Depth::Shown), &is_shown)?;
             }
         }
@@ -121,7 +121,7 @@ impl Judge<'_> {
             && !may_be_a_total
             && !changes.iter().any(|it| is_stored(it) && it.is_in_values())
         {
-            self.learn(Depth::Shown, Lesson::Timing([today.0, later.0]));
+            self.learn(Depth::Shown, MaskSource::Timing([today.0, later.0]));
         }
         Ok(())
     }
@@ -166,16 +166,16 @@ impl Judge<'_> {
         rereads.dedup();
         if !rereads.is_empty() {
             let again = self.see(&Scene { rereads, ..Scene::reference(&damage.order, Depth::Shown) })?;
-            self.learn(Depth::Shown, Lesson::Rereading(again.0));
+            self.learn(Depth::Shown, MaskSource::Rereading(again.0));
         }
         self.nearest(seen, (orders, Depth::Shown), &is_shown)
     }
 
-    /// It takes the waiting times out of the `damage`. Without an aim, another seed has the requests meet in another
-    /// way, so that it says nothing if the damage is gone.
+    /// It takes the waiting times out of the `damage`. Without an injection point, another seed has the requests meet
+    /// in another way, so that it says nothing if the damage is gone.
     fn repeats(&mut self, scene: &Scene, damage: &mut Damage, orders: &[Order]) -> Asked<bool> {
         let seen = self.see(scene)?;
-        if scene.aim.is_none() {
+        if scene.point.is_none() {
             let is_in_numbers = |it: &Change| it.is_only_in(|values| values.into_iter().all(has_digit));
             let may_be_waits = scene.is_a_race() && damage.changes.iter().all(is_in_numbers);
             let variations = [Variation::Slow].into_iter().chain((1..=MOST_SEEDS).map(Variation::Reseeded));
@@ -233,7 +233,7 @@ impl Judge<'_> {
         let since = Vec::from_iter(self.difference(again, seen, Depth::Shown)?.into_iter().filter(is_shown));
         let are_waits = !since.is_empty() && since.iter().all(is_a_third);
         if are_waits {
-            self.learn(Depth::Shown, Lesson::Timing([seen.0, again.0]));
+            self.learn(Depth::Shown, MaskSource::Timing([seen.0, again.0]));
             *damage = self.nearest(seen, (orders, Depth::Shown), &is_shown)?;
         }
         Ok(are_waits)

@@ -103,7 +103,7 @@ impl Judge<'_> {
         let may_block_a_retry = has_data && !scene.is_a_race() && damage.order.is_empty();
         // Two steps may lose updates in the same column, and the reads may show the rows of only one.
         let step = (may_block_a_retry || scene.is_a_race()).then(|| rehearsal.action_name(setting.step));
-        let fault = (scene.is_a_race(), scene.is_a_power_loss(), setting.is_patient);
+        let fault = (scene.is_a_race(), scene.is_a_power_loss(), setting.waits_for_jobs);
         let words = format!("`{}` leaves other data than its reference runs do", self.name_of(scene));
         self.memory.divergence = Some(Divergence { damage: fingerprint(&(fault, outlines, step)), words });
     }
@@ -121,9 +121,9 @@ impl Setting {
 
     fn outline<'c>(&self, change: &'c Change) -> Outline<'c> {
         let rehearsal = &self.rehearsal;
-        let mut statements = rehearsal.reads().flat_map(|read| &rehearsal.parts[read].own);
+        let mut statements = rehearsal.reads().flat_map(|read| &rehearsal.profiles[read].own);
         let is_read = statements.any(|event| {
-            rehearsal.is_news(event)
+            rehearsal.is_foreground(event)
                 && event.statement.reads.iter().any(|table| Some(bare(table)) == change.table())
         });
         let has_tables = rehearsal.stores.accounts.iter().any(|account| !has_keys(account))

@@ -1,7 +1,7 @@
 //! Values that racing requests may have drawn. Each request then gets another value than in a serial order, which is no
 //! damage. Only restarts show that, and they are dear, so the totals of lost updates are recognised without them.
 
-use super::references::Lesson;
+use super::references::MaskSource;
 use super::{Asked, Damage, Judge, Seen, is_stored};
 use crate::scene::{Depth, Request, Scene, Variation};
 use crate::state::{Change, REPEATED, Row, is_empty_value};
@@ -57,7 +57,7 @@ impl Judge<'_> {
                     .all(|row| row.get(*column).is_some_and(|it| is_small(it)))
             };
             for column in drawn.columns().into_iter().filter(is_small) {
-                self.learn(Depth::Shown, Lesson::Drawn(drawn.location.clone(), column.clone()));
+                self.learn(Depth::Shown, MaskSource::Drawn(drawn.location.clone(), column.clone()));
             }
         }
         Ok(())

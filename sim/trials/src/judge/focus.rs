@@ -18,7 +18,7 @@ impl Observations {
         let reads = &scene.only_reads;
         if reads.is_empty()
             || !scene.rereads.is_empty()
-            || reads.iter().any(|read| rehearsal.parts[*read].may_write())
+            || reads.iter().any(|read| rehearsal.profiles[*read].may_write())
         {
             return None;
         }
@@ -64,7 +64,7 @@ impl<'a> Judge<'a> {
         let saving = |kept: &BTreeSet<usize>| -> u64 {
             let others = rehearsal.reads().filter(|read| !kept.contains(read));
             let sent = others.filter(|read| seen.state.has_read(rehearsal.name(*read)));
-            sent.map(|read| rehearsal.parts[read].cost).sum()
+            sent.map(|read| rehearsal.profiles[read].cost).sum()
         };
         // Only the probe may tell that the user has to log in again.
         let mut reads = BTreeSet::from_iter(rehearsal.credentials.as_ref().map(|known| known.probe));
@@ -86,7 +86,7 @@ impl<'a> Judge<'a> {
         }
         let mut judge = Judge::new(self.setting, self.observations, self.memory.clone());
         judge.memory.only_reads = reads.into_iter().collect();
-        judge.memory.lessons[1].clear();
+        judge.memory.mask_sources[1].clear();
         Ok(Some(judge))
     }
 
@@ -100,8 +100,8 @@ impl<'a> Judge<'a> {
             }
         }
         let rank = |read: &usize| {
-            let part = &rehearsal.parts[*read];
-            (!has_a_row[read], !chosen.contains(read), part.may_write(), part.cost)
+            let profile = &rehearsal.profiles[*read];
+            (!has_a_row[read], !chosen.contains(read), profile.may_write(), profile.cost)
         };
         has_a_row.keys().copied().min_by_key(rank)
     }

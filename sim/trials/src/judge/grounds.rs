@@ -25,7 +25,7 @@ impl Judge<'_> {
             (self.nearest(seen, (order, Depth::Shown), &is_stored)?.changes, self.rehearsal());
         let tables = BTreeSet::from_iter(stored.iter().filter_map(Change::table));
         let reads_them = |change: &&Change| {
-            let events = rehearsal.read_of(change).into_iter().flat_map(|it| &rehearsal.parts[it].own);
+            let events = rehearsal.read_of(change).into_iter().flat_map(|it| &rehearsal.profiles[it].own);
             events.flat_map(|it| &it.statement.reads).any(|it| tables.contains(bare(it)))
         };
         let shown = damage.changes.iter().filter(reads_them).collect();
@@ -45,7 +45,7 @@ impl Judge<'_> {
     pub(super) fn is_in_a_log_that_is_read(&self, damage: &Damage) -> bool {
         let rehearsal = self.rehearsal();
         let mut read =
-            rehearsal.reads().flat_map(|it| &rehearsal.parts[it].own).flat_map(|it| &it.statement.reads);
+            rehearsal.reads().flat_map(|it| &rehearsal.profiles[it].own).flat_map(|it| &it.statement.reads);
         let has_a_row = |log| {
             damage.changes.iter().any(|change| change.table() == Some(log) && !change.location.is_a_list())
         };
@@ -65,7 +65,7 @@ impl Judge<'_> {
     pub(super) fn is_beyond_masks(&self, damage: &Damage) -> bool {
         let rehearsal = self.rehearsal();
         let changed =
-            rehearsal.parts.iter().flat_map(|it| rehearsal.data_changes(it)).map(|(asset, _)| asset);
+            rehearsal.profiles.iter().flat_map(|it| rehearsal.data_changes(it)).map(|(asset, _)| asset);
         let sessions = rehearsal.sessions();
         let is_data = |it: &&Asset| {
             matches!(it, Asset::Table(..))

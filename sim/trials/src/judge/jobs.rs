@@ -1,7 +1,7 @@
 //! An acknowledged step must end as if it were done once, whatever happens to its jobs. No user retries it, and "not done"
 //! is not allowed. But an application may say that a job has failed, or that it has taken several attempts.
 
-use super::references::Lesson;
+use super::references::MaskSource;
 use super::{Alarm, Asked, Damage, Flaw, Judge, Seen, Stop, is_shown, is_stored, overlaps};
 use crate::lab::Asset;
 use crate::rehearsal::{Touch, bare};
@@ -83,7 +83,7 @@ impl<'a> Judge<'a> {
                 && answer.is_success
                 && (scene.is_a_race() || std::ptr::eq(answer, &seen.answers[0]))
         });
-        if scene.aim.is_some() && seen.caught.is_none() {
+        if scene.point.is_some() && seen.caught.is_none() {
             return Ok(None);
         } else if !is_acknowledged {
             // A request may wait for its worker, through a broker.
@@ -114,7 +114,7 @@ impl<'a> Judge<'a> {
                 self.nearest(seen, (&orders, Depth::Shown), &|it| is_shown(it) && !course.is_a_new_row(it))?;
             let has_gone_on =
                 |it: &Change| course.since_the_fault.iter().any(|own| overlaps(own, it) && own.got == it.got);
-            let is_unfinished = scene.aim.is_some() && !damage.changes.iter().any(has_gone_on);
+            let is_unfinished = scene.point.is_some() && !damage.changes.iter().any(has_gone_on);
             let is_overdone = damage.changes.iter().any(|it| it.wanted.is_none());
             let is_told =
                 damage.changes.iter().any(|it| course.has_a_new_state(it)) || has_a_trace && is_unfinished;
@@ -194,7 +194,9 @@ impl<'a> Judge<'a> {
             return Ok(false);
         }
         let writes = |it: &&Event| {
-            it.actor == delivery.actor && self.rehearsal().is_news(it) && !it.statement.writes.is_empty()
+            it.actor == delivery.actor
+                && self.rehearsal().is_foreground(it)
+                && !it.statement.writes.is_empty()
         };
         let mut own = usual.events.iter().skip_while(|it| it.shape() != delivery.shape()).filter(writes);
         let Some(note) = own.next().filter(|it| it.peer == delivery.peer) else { return Ok(false) };
@@ -240,7 +242,7 @@ impl<'a> Judge<'a> {
         // A state that the step has before its job begins is no news of a failure.
         let frozen = match scene.is_a_power_loss() || self.rehearsal().has_hit_the_request(&seen) {
             true => Some(Scene::reference(&scene.requests, Depth::Shown)),
-            false => scene.aim.as_ref().map(|_| Scene { kind: Fault::Stall.into(), ..scene.clone() }),
+            false => scene.point.as_ref().map(|_| Scene { kind: Fault::Stall.into(), ..scene.clone() }),
         };
         Ok(Course {
             usual: between(self.reference(&damage.order, Depth::Shown)?, self.reference(&[], Depth::Shown)?)?,
@@ -262,28 +264,28 @@ impl<'a> Judge<'a> {
     /// job. True if the application has said anything about the fault.
     fn leave_out_the_traces(&mut self, course: &Course, damage: &Damage) -> bool {
         let (rehearsal, mut has_a_trace) = (self.rehearsal(), false);
-        let part = &rehearsal.parts[self.setting.step];
+        let profile = &rehearsal.profiles[self.setting.step];
         let is_the_queue = |(asset, touch): &(Asset, Touch)| {
             *touch == Touch::Added
                 && (matches!(asset, Asset::Keys(..))
                     || rehearsal.schedules.named.contains(bare(asset.name())))
         };
-        let has_a_record = part.changes.iter().any(is_the_queue);
+        let has_a_record = profile.changes.iter().any(is_the_queue);
         for change in &damage.changes {
             let is_its_own = course.added(change).any(|it| it.got == change.wanted)
-                || rehearsal
-                    .read_of(change)
-                    .is_some_and(|it| rehearsal.parts[it].needs.iter().any(|it| part.gives.contains(it)));
+                || rehearsal.read_of(change).is_some_and(|it| {
+                    rehearsal.profiles[it].needs.iter().any(|it| profile.gives.contains(it))
+                });
             for column in change.columns() {
                 let own = values(change, column);
                 let is_a_remark = own[1].is_none_or(is_empty_value) && course.has_a_new_word(change, column);
                 let numbers = own.map(|it| it.and_then(|it| it.parse::<u64>().ok()));
                 let counts = matches!(numbers, [Some(got), Some(usual @ ..=1)] if (usual + 1..=usual + MOST_RETRIES).contains(&got));
                 if is_a_remark || counts && has_a_record && is_its_own {
-                    self.learn(Depth::Shown, Lesson::Retried(change.location.clone(), column.clone()));
+                    self.learn(Depth::Shown, MaskSource::Retried(change.location.clone(), column.clone()));
                     self.memory.omissions.insert(format!(
                         "`{}` is unchecked in {} {column}, which seems to tell of the attempts of its job",
-                        part.name, change.location
+                        profile.name, change.location
                     ));
                 }
                 has_a_trace |= is_a_remark;
@@ -292,7 +294,7 @@ impl<'a> Judge<'a> {
                 has_a_trace = true;
                 self.memory.omissions.insert(format!(
                     "`{}` is unchecked in a new row of {}, which seems to tell of a fault in its job",
-                    part.name, change.location
+                    profile.name, change.location
                 ));
             }
         }
@@ -308,7 +310,7 @@ impl<'a> Judge<'a> {
             Depth::Shown,
         )?;
         let changed =
-            rehearsal.parts.iter().flat_map(|it| rehearsal.data_changes(it)).map(|(asset, _)| asset);
+            rehearsal.profiles.iter().flat_map(|it| rehearsal.data_changes(it)).map(|(asset, _)| asset);
         let keys = BTreeSet::from_iter(
             changed
                 .filter(|it| matches!(it, Asset::Keys(..)))

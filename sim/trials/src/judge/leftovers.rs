@@ -51,7 +51,7 @@ impl Judge<'_> {
         let (setting, rehearsal) = (self.setting, self.rehearsal());
         let is_damaged = |asset: &Asset| stored.changes.iter().any(|change| setting.is_in(asset, change));
         let sessions = &rehearsal.session_keys;
-        let mut own = rehearsal.data_changes(&rehearsal.parts[setting.step]).map(|(asset, _)| asset);
+        let mut own = rehearsal.data_changes(&rehearsal.profiles[setting.step]).map(|(asset, _)| asset);
         if !scene.is_a_power_loss()
             || !sessions.iter().any(is_damaged)
             || !rehearsal.changes_data(setting.step)
@@ -83,7 +83,8 @@ impl Judge<'_> {
             let usual = self.difference(done, idle, Depth::Shown)?;
             changes.retain(|change| !usual.iter().any(|it| change.is_a_tombstone_of(it)));
         }
-        let changed = rehearsal.parts.iter().flat_map(|it| rehearsal.footprint(it)).map(|(asset, _)| asset);
+        let changed =
+            rehearsal.profiles.iter().flat_map(|it| rehearsal.footprint(it)).map(|(asset, _)| asset);
         let all_keys = BTreeSet::from_iter(changed.filter(|it| matches!(it, Asset::Keys(..))));
         // Rows earn the warning by themselves, and then a scout does not pay to find out whether to name keys too.
         let is_a_row = |change: &Change| change.table().is_some() && !setting.is_in_keys(change);

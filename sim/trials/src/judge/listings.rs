@@ -12,11 +12,12 @@ impl<'a> Judge<'a> {
     pub(crate) fn with_listed_ids(&self, scene: &Scene) -> Asked<(Scene, Seen<'a>)> {
         let mut scene = Scene { listed: Vec::new(), ..scene.clone() };
         let (seen, rehearsal) = (self.see(&scene)?, self.rehearsal());
-        let is_needed = |name: &usize| rehearsal.reads().any(|it| rehearsal.parts[it].needs.contains(name));
+        let is_needed =
+            |name: &usize| rehearsal.reads().any(|it| rehearsal.profiles[it].needs.contains(name));
         let failed = scene.requests.iter().zip(&seen.answers).filter(|(it, answer)| {
             !answer.is_success
                 && scene.depth > Depth::Stored
-                && rehearsal.parts[it.step].gives.iter().any(is_needed)
+                && rehearsal.profiles[it.step].gives.iter().any(is_needed)
         });
         let given = BTreeSet::from_iter(
             seen.answers.iter().chain(&seen.retries).flat_map(|it| &it.given).map(|it| &it.1),

@@ -45,7 +45,7 @@ use crate::scene::{Depth, Fault, Order, Scene, SceneKind, Variation};
 use crate::setting::Setting;
 use crate::spec::Role;
 use crate::state::{Change, Location, Source};
-use references::Lesson;
+use references::MaskSource;
 use std::collections::BTreeSet;
 
 /// Why there is no verdict yet.
@@ -146,8 +146,8 @@ pub(crate) struct Memory {
     /// What the trial's requests have in them.
     pub(crate) sent: String,
     /// For scenes without reads, and with.
-    lessons: [Vec<Lesson>; 2],
-    /// Many aims end in the same way.
+    mask_sources: [Vec<MaskSource>; 2],
+    /// Many injection points end in the same way.
     judged: BTreeSet<(Vec<Order>, Vec<Change>)>,
     /// Differences that no read has shown: from which order of steps, where, in which columns, and whether the row is there.
     hidden: BTreeSet<(Vec<usize>, Location, Vec<String>, bool)>,
@@ -158,7 +158,7 @@ pub(crate) struct Memory {
     /// See [`Scene::only_reads`].
     only_reads: Vec<usize>,
     /// How many the trial has.
-    pub(crate) aims: usize,
+    pub(crate) points: usize,
     /// Clauses about what was not checked.
     pub(crate) omissions: BTreeSet<String>,
 }

@@ -16,19 +16,19 @@ pub(crate) struct Observations {
     pub(crate) all: Vec<(Scene, Observation)>,
     places: BTreeMap<Scene, usize>,
     /// The judge starts again after each scene that it has asked for. These only spare it the same work.
-    masks: RefCell<BTreeMap<Schooling, Rc<Masks>>>,
+    masks: RefCell<BTreeMap<MaskKey, Rc<Masks>>>,
     differences: RefCell<BTreeMap<Comparison, Vec<Change>>>,
 }
 
-/// All that masks depend on: the reads if any were sent, what the requests have in them, and the lessons.
-type Schooling = (Option<Vec<usize>>, String, Vec<Lesson>);
+/// All that masks depend on: the reads if any were sent, what the requests have in them, and their sources.
+type MaskKey = (Option<Vec<usize>>, String, Vec<MaskSource>);
 
 /// Two observations by their places, under masks.
-type Comparison = (Schooling, [usize; 2]);
+type Comparison = (MaskKey, [usize; 2]);
 
 /// Observations, by their places, that show what does not matter.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord)]
-pub(super) enum Lesson {
+pub(super) enum MaskSource {
     /// Two runs of the same requests.
     Equal([usize; 2]),
     /// The same, where one has taken longer.
@@ -96,43 +96,43 @@ impl<'a> Judge<'a> {
         self.see(&Scene::reference(order, depth))
     }
 
-    fn schooling(&self, depth: Depth) -> Schooling {
+    fn mask_key(&self, depth: Depth) -> MaskKey {
         let has_reads = depth > Depth::Stored;
         let reads = has_reads.then(|| self.memory.only_reads.clone());
-        (reads, self.memory.sent.clone(), self.memory.lessons[usize::from(has_reads)].clone())
+        (reads, self.memory.sent.clone(), self.memory.mask_sources[usize::from(has_reads)].clone())
     }
 
     pub(crate) fn masks(&self, depth: Depth) -> Asked<Rc<Masks>> {
-        self.masks_after(self.schooling(depth))
+        self.masks_after(self.mask_key(depth))
     }
 
-    fn masks_after(&self, schooling: Schooling) -> Asked<Rc<Masks>> {
-        if let Some(known) = self.observations.masks.borrow().get(&schooling) {
+    fn masks_after(&self, mask_key: MaskKey) -> Asked<Rc<Masks>> {
+        if let Some(known) = self.observations.masks.borrow().get(&mask_key) {
             return Ok(known.clone());
         }
-        let (reads, sent, lessons) = &schooling;
+        let (reads, sent, mask_sources) = &mask_key;
         let before =
             if reads.is_some() { &self.reference(&[], Depth::Shown)?.1.state } else { &self.setting.before };
-        let (seen, earlier) = (|place: &usize| &self.observations.all[*place].1, lessons.split_last());
+        let (seen, earlier) = (|place: &usize| &self.observations.all[*place].1, mask_sources.split_last());
         let mut masks = match earlier {
             Some((_, earlier)) => {
                 Masks::clone(&*self.masks_after((reads.clone(), sent.clone(), earlier.to_vec()))?)
             }
             None => Masks::new(before, self.setting.now_ms),
         };
-        match lessons.last() {
-            Some(Lesson::Equal([one, other])) => masks.learn([&seen(one).state, &seen(other).state]),
-            Some(Lesson::Timing([one, other])) => {
+        match mask_sources.last() {
+            Some(MaskSource::Equal([one, other])) => masks.learn([&seen(one).state, &seen(other).state]),
+            Some(MaskSource::Timing([one, other])) => {
                 masks.learn_durations([&seen(one).state, &seen(other).state])
             }
-            Some(Lesson::Counting([once, twice])) => {
+            Some(MaskSource::Counting([once, twice])) => {
                 let given = Vec::from_iter(seen(once).answers[0].given.iter().map(|it| it.1.as_str()));
                 masks.learn_counters([before, &seen(once).state, &seen(twice).state], &given);
             }
-            Some(Lesson::Rereading(place)) => {
+            Some(MaskSource::Rereading(place)) => {
                 seen(place).rereads.windows(2).for_each(|it| masks.learn_wholly([&it[0], &it[1]]))
             }
-            Some(Lesson::Drawn(place, column) | Lesson::Retried(place, column)) => {
+            Some(MaskSource::Drawn(place, column) | MaskSource::Retried(place, column)) => {
                 masks.leave_out(place, column)
             }
             None => {
@@ -141,7 +141,7 @@ impl<'a> Judge<'a> {
                 masks.ignore(&self.setting.ignore);
             }
         }
-        Ok(self.observations.masks.borrow_mut().entry(schooling).or_insert(masks.into()).clone())
+        Ok(self.observations.masks.borrow_mut().entry(mask_key).or_insert(masks.into()).clone())
     }
 
     /// With the masks so far, and with the gaps in numbers.
@@ -153,7 +153,7 @@ impl<'a> Judge<'a> {
     ) -> Asked<Vec<Change>> {
         let masks = self.masks(depth)?;
         let mut known = self.observations.differences.borrow_mut();
-        let entry = known.entry((self.schooling(depth), [got.0, wanted.0]));
+        let entry = known.entry((self.mask_key(depth), [got.0, wanted.0]));
         Ok(entry.or_insert_with(|| masks.difference(&got.state, &wanted.state)).clone())
     }
 
@@ -161,16 +161,16 @@ impl<'a> Judge<'a> {
         Ok(self.all_differences(got, wanted, depth)?.into_iter().filter(|it| !it.is_a_gap).collect())
     }
 
-    pub(super) fn learn(&mut self, depth: Depth, lesson: Lesson) {
-        let lessons = &mut self.memory.lessons[usize::from(depth > Depth::Stored)];
-        if !lessons.contains(&lesson) {
-            lessons.push(lesson);
+    pub(super) fn learn(&mut self, depth: Depth, source: MaskSource) {
+        let mask_sources = &mut self.memory.mask_sources[usize::from(depth > Depth::Stored)];
+        if !mask_sources.contains(&source) {
+            mask_sources.push(source);
         }
     }
 
     /// A column that has told of attempts in one scene may be damaged in the next.
     pub(super) fn forget_the_retries(&mut self) {
-        self.memory.lessons[1].retain(|it| !matches!(it, Lesson::Retried(..)));
+        self.memory.mask_sources[1].retain(|it| !matches!(it, MaskSource::Retried(..)));
     }
 
     /// Runs an order once more, and masks what that changes.
@@ -184,7 +184,7 @@ impl<'a> Judge<'a> {
         if is_equal && (one.is_logged_out_unlike(&other) || other.is_logged_out_unlike(&one)) {
             return Err(Stop::Unchecked("a read logs the user out, and no step logs in again".into()));
         }
-        self.learn(depth, Lesson::Equal([one.0, other.0]));
+        self.learn(depth, MaskSource::Equal([one.0, other.0]));
         Ok(())
     }
 
@@ -240,7 +240,7 @@ impl<'a> Judge<'a> {
                     self.reference(std::slice::from_ref(&request), depth)?,
                     self.reference(&[request, second], depth)?,
                 );
-                self.learn(depth, Lesson::Counting([once.0, twice.0]));
+                self.learn(depth, MaskSource::Counting([once.0, twice.0]));
             }
             damage = self.nearest(got, allowed, counts)?;
         }

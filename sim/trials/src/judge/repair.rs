@@ -117,7 +117,7 @@ impl Judge<'_> {
         }
         // The user may never have got the credential that the step gives.
         let may_lack_a_login = !idle.turned_away.values().any(|it| *it)
-            || again.iter().any(|it| rehearsal.parts[it.step].sets_a_cookie);
+            || again.iter().any(|it| rehearsal.profiles[it.step].sets_a_cookie);
         Ok(after.is_logged_out_unlike(&idle)
             || after.is_logged_out_unlike(&done) && may_lack_a_login
             || again.iter().zip(&after.retries).any(|(it, answer)| {
@@ -208,7 +208,7 @@ impl Judge<'_> {
     /// The scene of an alarm a day later, if its damage may be a job that still waits for the end of a lease, or
     /// for a scheduler that was paused.
     pub(super) fn after_all_leases(&self, Alarm { scene, flaw, damage }: &Alarm) -> Asked<Option<Seen<'_>>> {
-        let may_wait = match self.setting.is_patient {
+        let may_wait = match self.setting.waits_for_jobs {
             true if *flaw == Flaw::NotOnce(NEVER_FINISHED) => true,
             true => matches!(flaw, Flaw::NotOnce(_)) && self.may_wait_for_a_scheduler(scene, damage)?,
             false => !scene.is_a_race() && self.rehearsal().has_jobs(self.setting.step),

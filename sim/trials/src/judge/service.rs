@@ -4,7 +4,7 @@
 //! tried with it.
 
 use super::{Alarm, Asked, Flaw, Judge};
-use crate::kinds::Aimed;
+use crate::kinds::PlannedScene;
 use crate::lab::Asset;
 use crate::observation::Answer;
 use crate::player::RECOVERY;
@@ -85,7 +85,7 @@ impl<'a> Judge<'a> {
     fn saves_again(&self, first: &Request, second: &Request) -> Asked<bool> {
         let (rehearsal, seen) =
             (self.rehearsal(), self.reference(&[first.clone(), second.clone()], self.memory.depth)?);
-        let updates = rehearsal.data_changes(&rehearsal.parts[first.step]);
+        let updates = rehearsal.data_changes(&rehearsal.profiles[first.step]);
         let updated = Vec::from_iter(updates.filter_map(|change| match change {
             (Asset::Table(_, name), Touch::Updated(_)) => Some(bare(name)),
             _ => None,
@@ -96,14 +96,18 @@ impl<'a> Judge<'a> {
         Ok(again.is_like(usual) && written.any(|table| updated.contains(&bare(table))))
     }
 
-    /// One scene without an aim for the step, and one for each read that is tried with it.
-    pub(crate) fn strains(&self, strain: &Strain) -> Asked<Vec<Aimed>> {
+    /// One scene without an injection point for the step, and one for each read that is tried with it.
+    pub(crate) fn strains(&self, strain: &Strain) -> Asked<Vec<PlannedScene>> {
         let (rehearsal, own) = (self.rehearsal(), self.setting.own());
         let fresh = self.repeatable()?;
         let aimed = |(step, is_novel): (usize, bool)| {
             let request = if step == own.step { fresh.clone() } else { Request::from(step) };
             let scene = Scene::new(vec![request], SceneKind::Strain(strain.clone()), None);
-            Aimed { at: rehearsal.name(step).to_owned(), scene, is_likely: is_novel || step == own.step }
+            PlannedScene {
+                at: rehearsal.name(step).to_owned(),
+                scene,
+                is_likely: is_novel || step == own.step,
+            }
         };
         Ok(rehearsal.tried_with(own.step).into_iter().map(aimed).collect())
     }
@@ -115,7 +119,7 @@ impl<'a> Judge<'a> {
             self.see(scene)?.get().service.bystanders.iter().filter(|it| is_stalled(&it.1, least_ns)),
         );
         if !all.is_empty() {
-            let calm = &self.see(&scene.spared())?.get().service.bystanders;
+            let calm = &self.see(&scene.control())?.get().service.bystanders;
             all.retain(|(step, own)| {
                 !calm.iter().any(|it| it.0 == *step && is_stalled(&it.1, own.took_ns().max(least_ns) / 2))
             });
@@ -145,7 +149,7 @@ impl<'a> Judge<'a> {
         }
         let (rehearsal, name) = (self.rehearsal(), self.name_of(scene));
         let (usual, restarted) =
-            (afterwards(&scene.spared())?, afterwards(&scene.varied(Variation::Restart))?);
+            (afterwards(&scene.control())?, afterwards(&scene.varied(Variation::Restart))?);
         // A refusal after a restart may only mean that a session or a form is gone.
         let is_repaired = |step: usize| {
             let is_usual = |it: &Answer| {

@@ -12,7 +12,7 @@ impl Judge<'_> {
         // An insert that is refused or rolled back may use up an id.
         let start = seen.events.iter().filter(|it| it.at_ns < seen.ready_ns);
         let writes =
-            start.filter(|it| !it.statement.writes.is_empty() && self.rehearsal().is_news(it)).count();
+            start.filter(|it| !it.statement.writes.is_empty() && self.rehearsal().is_foreground(it)).count();
         let is_no_id =
             |[got, wanted]: [&str; 2]| match [got, wanted].map(|it| it.trim_matches('"').parse::<f64>()) {
                 [Ok(got), Ok(wanted)] => !(0.0..=writes as f64).contains(&(got - wanted)),

@@ -1,17 +1,17 @@
 //! An outage or a lost reply of a request is repeated more often than a pool is large, without a restart.
 
-use super::{Aimed, Kind, OF_SERVICE, once};
+use super::{Kind, OF_SERVICE, PlannedScene, once};
 use crate::judge::{Alarm, Asked, Judge};
 use crate::player::WARM;
 use crate::rehearsal::Rehearsal;
-use crate::scene::{Aim, Depth, Fault, Scene, Strain};
+use crate::scene::{Depth, Fault, InjectionPoint, Scene, Strain};
 use crate::spec::TrialSpec;
 use crate::traffic::is_in_another_transaction;
 use seedstorm_protocols::trace::{Event, Peer};
 use std::collections::BTreeSet;
 
 /// Of one request. The first of them are the likeliest.
-const MOST_AIMS: usize = 4;
+const MOST_POINTS: usize = 4;
 const MOST_LIKELY: usize = 2;
 /// Less growth than this may be a pool that fills.
 const FEWEST: u64 = 8;
@@ -27,9 +27,9 @@ pub(super) const KIND: Kind = Kind {
 
 /// The last statement of each transaction, first those at which a request holds most. Each server has one before any has two.
 /// True if some are left out.
-fn aims(rehearsal: &Rehearsal, step: usize) -> (Vec<(usize, Fault)>, bool) {
+fn points(rehearsal: &Rehearsal, step: usize) -> (Vec<(usize, Fault)>, bool) {
     let (events, mut transactions, mut shapes) =
-        (&rehearsal.parts[step].own, BTreeSet::new(), BTreeSet::new());
+        (&rehearsal.profiles[step].own, BTreeSet::new(), BTreeSet::new());
     let key = |it: &Event| (it.connection, it.statement.transaction);
     let mut all = Vec::from_iter(
         rehearsal
@@ -47,29 +47,30 @@ fn aims(rehearsal: &Rehearsal, step: usize) -> (Vec<(usize, Fault)>, bool) {
     let outages = first.into_iter().chain(later).map(|it| (it.0, Fault::Outage));
     let mut all = Vec::from_iter(outages);
     let count = all.len();
-    all.truncate(MOST_AIMS);
+    all.truncate(MOST_POINTS);
     all.extend(commit.map(|it| (it, Fault::LostReply)));
-    (all, count > MOST_AIMS)
+    (all, count > MOST_POINTS)
 }
 
-fn scenes(judge: &mut Judge<'_>, spec: &TrialSpec) -> Asked<Vec<Aimed>> {
+fn scenes(judge: &mut Judge<'_>, spec: &TrialSpec) -> Asked<Vec<PlannedScene>> {
     let (rehearsal, mut all) = (judge.rehearsal(), Vec::new());
     let again = |fault| Strain::Again { fault, copies: spec.copies() };
-    for Aimed { at, scene, is_likely } in judge.strains(&again(Fault::Outage))? {
+    for PlannedScene { at, scene, is_likely } in judge.strains(&again(Fault::Outage))? {
         let step = scene.requests[0].step;
-        let (aims, has_more) = aims(rehearsal, step);
+        let (points, has_more) = points(rehearsal, step);
         judge.memory.omissions.extend(
-            has_more.then(|| format!("outages were repeated at only {MOST_AIMS} of the calls of a request")),
+            has_more
+                .then(|| format!("outages were repeated at only {MOST_POINTS} of the calls of a request")),
         );
-        for (rank, (place, fault)) in aims.into_iter().enumerate() {
-            let aim = Aim::at(&rehearsal.parts[step].own, place);
+        for (rank, (place, fault)) in points.into_iter().enumerate() {
+            let point = InjectionPoint::at(&rehearsal.profiles[step].own, place);
             let at = format!(
                 "{at}: {}{}",
                 if fault == Fault::LostReply { "no reply to " } else { "" },
-                aim.words()
+                point.words()
             );
-            let scene = Scene { aim: Some(aim), ..scene.under(again(fault)) };
-            all.push(Aimed { at, scene, is_likely: is_likely && rank < MOST_LIKELY });
+            let scene = Scene { point: Some(point), ..scene.under(again(fault)) };
+            all.push(PlannedScene { at, scene, is_likely: is_likely && rank < MOST_LIKELY });
         }
     }
     Ok(all)
@@ -101,7 +102,7 @@ pub(super) fn judge(judge: &mut Judge<'_>, scene: &Scene) -> Asked<Vec<Alarm>> {
             Ok(judge.see(scene)?.service.growth.iter().find(|it| it.0 == *key).map_or(0, |it| it.1))
         };
         let rested = scene.at(Depth::Shown);
-        let lost = growth(&rested)?.saturating_sub(growth(&rested.spared())?);
+        let lost = growth(&rested)?.saturating_sub(growth(&rested.control())?);
         if lost >= least {
             let (machine, what) = (&machines[key.0], &key.1);
             let sentence =

@@ -97,7 +97,7 @@ fn prelude(judge: &mut Judge<'_>) -> Asked<Option<Prelude>> {
     };
     let undone = &tables(None)? - &tables(Some(&own))?;
     let gets_rows = |table: &String| {
-        let mut changes = rehearsal.data_changes(&rehearsal.parts[own.step]);
+        let mut changes = rehearsal.data_changes(&rehearsal.profiles[own.step]);
         !rehearsal.is_all_stored(own.step)
             || changes.any(|(asset, touch)| *touch == Touch::Added && asset.name() == table)
     };

@@ -1,7 +1,7 @@
 //! A call from outside comes twice, late, or before the reply that it belongs to. It is either heard from an external
 //! machine, or a step that the file names.
 
-use super::{Aimed, Kind, OF_JOBS, Turn};
+use super::{Kind, OF_JOBS, PlannedScene, Turn};
 use crate::jobs::{Jobs, is_a_worker};
 use crate::judge::{Alarm, Asked, Flaw, Judge};
 use crate::observation::Observation;
@@ -28,9 +28,9 @@ fn turns(step: &Subject) -> Vec<Turn<'_>> {
     rivals.enumerate().filter(|_| step.is_a_callback || step.callbacks != Jobs::None).collect()
 }
 
-fn scenes(judge: &mut Judge<'_>, spec: &TrialSpec) -> Asked<Vec<Aimed>> {
+fn scenes(judge: &mut Judge<'_>, spec: &TrialSpec) -> Asked<Vec<PlannedScene>> {
     let own = judge.setting.own();
-    if judge.rehearsal().parts[own.step].is_a_callback {
+    if judge.rehearsal().profiles[own.step].is_a_callback {
         return of_a_step(judge, spec);
     }
     let (tail, mut all) = (judge.tail()?, Vec::new());
@@ -57,13 +57,13 @@ fn scenes(judge: &mut Judge<'_>, spec: &TrialSpec) -> Asked<Vec<Aimed>> {
     Ok(all)
 }
 
-fn of_a_step(judge: &mut Judge<'_>, spec: &TrialSpec) -> Asked<Vec<Aimed>> {
+fn of_a_step(judge: &mut Judge<'_>, spec: &TrialSpec) -> Asked<Vec<PlannedScene>> {
     let own = judge.setting.own();
     let again = Request { is_a_repetition: true, is_rival: judge.setting.has_several_targets, ..own.clone() };
     let requests =
         [own.clone()].into_iter().chain(spec.other.map(Request::from)).chain([again.clone()]).collect();
     let scene = Scene::new(requests, Fault::Repeat, None);
-    let mut all = vec![Aimed { at: "once more".into(), scene, is_likely: true }];
+    let mut all = vec![PlannedScene { at: "once more".into(), scene, is_likely: true }];
     if spec.other.is_none() {
         all.extend(judge.aimed(spec, (vec![own, again], Fault::Hold), |it| it.begins || it.commits)?);
     }

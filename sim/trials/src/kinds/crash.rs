@@ -1,6 +1,6 @@
 //! The program is killed inside a step. For a step that calls no server, this is the only interruption.
 
-use super::aims::Standing;
+use super::points::Standing;
 use super::{Kind, USUAL, once};
 use crate::scene::Fault;
 

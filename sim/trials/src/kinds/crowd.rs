@@ -25,7 +25,7 @@ pub(super) const KIND: Kind = Kind {
 fn standstill_ns(judge: &Judge<'_>, seen: &Observation) -> u64 {
     let answers = seen.service.copies.iter().map(|it| it.at_ns);
     let end_ns = answers.clone().max().unwrap_or(0);
-    let said = seen.events.iter().filter(|it| judge.rehearsal().is_news(it)).map(|it| it.at_ns);
+    let said = seen.events.iter().filter(|it| judge.rehearsal().is_foreground(it)).map(|it| it.at_ns);
     let first = seen.service.copies.first().map(|it| it.sent_ns.max(seen.released_ns));
     let times = answers.chain(said).chain(first).filter(|it| (seen.released_ns..=end_ns).contains(it));
     Vec::from_iter(BTreeSet::from_iter(times)).windows(2).map(|it| it[1] - it[0]).max().unwrap_or(0)
@@ -67,7 +67,7 @@ fn judge(judge: &mut Judge<'_>, scene: &Scene) -> Asked<Vec<Alarm>> {
             Ok(Vec::new())
         };
     };
-    let calm = judge.see(&scene.spared())?;
+    let calm = judge.see(&scene.control())?;
     if !failed(&calm).is_empty() {
         return Ok(Vec::new());
     }

@@ -1,8 +1,8 @@
 //! A request is held while its machine is stopped in order, or while another instance starts.
 
-use super::{Aimed, Kind, OF_SERVICE, once};
+use super::{Kind, OF_SERVICE, PlannedScene, once};
 use crate::judge::{Alarm, Asked, Flaw, Judge};
-use crate::scene::{Aim, Depth, Fault, Scene};
+use crate::scene::{Depth, Fault, InjectionPoint, Scene};
 use crate::spec::TrialSpec;
 use seedstorm_protocols::trace::{Act, Event};
 
@@ -22,14 +22,14 @@ pub(super) const KIND: Kind = Kind {
     ..OF_SERVICE
 };
 
-fn scenes(judge: &mut Judge<'_>, _: &TrialSpec) -> Asked<Vec<Aimed>> {
+fn scenes(judge: &mut Judge<'_>, _: &TrialSpec) -> Asked<Vec<PlannedScene>> {
     let (rehearsal, own) = (judge.rehearsal(), judge.setting.own());
     let has_a_job = rehearsal.has_jobs(own.step) && rehearsal.newcomer().is_some();
     let seen = judge
         .reference(std::slice::from_ref(&own), if has_a_job { Depth::Shown } else { judge.memory.depth })?;
     let events = &seen.events;
     let is_work = |it: &Event| {
-        rehearsal.is_news(it)
+        rehearsal.is_foreground(it)
             && (it.act == Act::Send && it.statement.does_work || rehearsal.is_in_a_data_file(it))
     };
     // A proxy only passes the request on.
@@ -60,23 +60,26 @@ fn scenes(judge: &mut Judge<'_>, _: &TrialSpec) -> Asked<Vec<Aimed>> {
             .insert(format!("an instance started in only {MOST_COMMITS} of the transactions of a step"));
     }
     let aimed = |(place, fault): (usize, Fault)| {
-        let (aim, words) =
+        let (point, words) =
             (after_a_landmark(judge, events, place), if fault == Fault::Stop { "a stop" } else { "a start" });
-        let at = format!("{words} before {}", aim.words());
-        let scene = Scene::new(vec![own.clone()], fault, Some(aim));
-        Aimed { at, scene, is_likely: true }
+        let at = format!("{words} before {}", point.words());
+        let scene = Scene::new(vec![own.clone()], fault, Some(point));
+        PlannedScene { at, scene, is_likely: true }
     };
     let starts = commits.rev().take(MOST_COMMITS).map(|it| (it.0, Fault::Start));
     Ok(stops.map(|it| (it, Fault::Stop)).chain(starts).map(aimed).collect())
 }
 
 /// A poller commits too, so a commit goes by the statement before it.
-fn after_a_landmark(judge: &Judge<'_>, events: &[Event], place: usize) -> Aim {
+fn after_a_landmark(judge: &Judge<'_>, events: &[Event], place: usize) -> InjectionPoint {
     let is_a_landmark =
-        |it: &Event| it.connection == events[place].connection && judge.rehearsal().is_news(it);
+        |it: &Event| it.connection == events[place].connection && judge.rehearsal().is_foreground(it);
     match events[..=place].iter().rposition(is_a_landmark).filter(|it| *it < place) {
-        Some(last) => Aim { then: Some(events[place].shape().to_owned()), ..Aim::at(events, last) },
-        None => Aim::at(events, place),
+        Some(last) => InjectionPoint {
+            then: Some(events[place].shape().to_owned()),
+            ..InjectionPoint::at(events, last)
+        },
+        None => InjectionPoint::at(events, place),
     }
 }
 
@@ -88,7 +91,7 @@ fn judge(judge: &mut Judge<'_>, scene: &Scene) -> Asked<Vec<Alarm>> {
     };
     let answer = &seen.answers[0];
     let is_dropped = scene.fault() == Some(Fault::Stop) && !answer.is_served() && answer.status != Some(503);
-    if is_dropped && judge.see(&scene.spared())?.answers[0].is_served() {
+    if is_dropped && judge.see(&scene.control())?.answers[0].is_served() {
         let sentence =
             format!("if `{machine}` is asked to end during `{name}`, that request gets {}", answer.gist());
         alarms.push(Alarm::degraded(&scene, "dropped-request", machine, sentence));
@@ -102,7 +105,7 @@ fn judge(judge: &mut Judge<'_>, scene: &Scene) -> Asked<Vec<Alarm>> {
     let counts = |it: &Alarm| it.flaw.fails() || it.flaw == Flaw::RepairedByRetry;
     // A request that is cut off leaves what a kill does, and that has its own trial.
     let damage = if answer.status.is_some() { judge.judge(&scene)?.filter(counts) } else { None };
-    if damage.is_some() && judge.has_the_usual_state(&scene.spared())? {
+    if damage.is_some() && judge.has_the_usual_state(&scene.control())? {
         alarms.extend(damage);
     }
     Ok(alarms)

@@ -1,6 +1,6 @@
 //! Edge values in the fields of a step. Any answer will do, as long as the system goes on working.
 
-use super::{Aimed, Kind, USUAL, once};
+use super::{Kind, PlannedScene, USUAL, once};
 use crate::judge::{Alarm, Asked, Flaw, Judge};
 use crate::observation::{Answer, Observation};
 use crate::scene::{Depth, Request, Scene, Variation};
@@ -21,7 +21,7 @@ pub(super) const KIND: Kind = Kind {
 };
 
 /// Each has the step with an edge value, and then as it is.
-fn scenes(judge: &mut Judge<'_>, spec: &TrialSpec) -> Asked<Vec<Aimed>> {
+fn scenes(judge: &mut Judge<'_>, spec: &TrialSpec) -> Asked<Vec<PlannedScene>> {
     let own = Request::from(judge.setting.step);
     let mut all =
         variants(&judge.reference(std::slice::from_ref(&own), judge.memory.depth)?.answers[0].sent[1]);
@@ -31,7 +31,7 @@ fn scenes(judge: &mut Judge<'_>, spec: &TrialSpec) -> Asked<Vec<Aimed>> {
     Ok(all
         .into_iter()
         .enumerate()
-        .map(|(place, (at, body))| Aimed { at, scene: scene(body), is_likely: place == 0 })
+        .map(|(place, (at, body))| PlannedScene { at, scene: scene(body), is_likely: place == 0 })
         .collect())
 }
 
@@ -47,7 +47,7 @@ fn judge(judge: &mut Judge<'_>, scene: &Scene) -> Asked<Vec<Alarm>> {
     let late_work = |seen: &Observation| {
         let late = seen.events.iter().filter(|it| it.at_ns > seen.answers[1].at_ns);
         BTreeSet::from_iter(
-            late.filter(|it| rehearsal.is_a_write(it) && rehearsal.is_news(it))
+            late.filter(|it| rehearsal.is_a_write(it) && rehearsal.is_foreground(it))
                 .map(|it| it.shape().to_owned()),
         )
     };

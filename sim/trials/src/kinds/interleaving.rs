@@ -1,7 +1,7 @@
 //! A check and its use may be different requests. So both users take the steps before a step, and only then does either
 //! send it. That must not get both what one whole visit after the other refuses.
 
-use super::{Aimed, Kind, USUAL, once};
+use super::{Kind, PlannedScene, USUAL, once};
 use crate::judge::{Alarm, Asked, Judge};
 use crate::observation::Answer;
 use crate::scene::{Depth, Scene, Variation};
@@ -22,14 +22,18 @@ pub(super) const KIND: Kind = Kind {
 };
 
 /// The fewer writes the user repeats, the more the two share.
-fn scenes(judge: &mut Judge<'_>, _: &TrialSpec) -> Asked<Vec<Aimed>> {
-    let (rehearsal, step, mut all) = (judge.rehearsal(), judge.setting.step, Vec::<Aimed>::new());
+fn scenes(judge: &mut Judge<'_>, _: &TrialSpec) -> Asked<Vec<PlannedScene>> {
+    let (rehearsal, step, mut all) = (judge.rehearsal(), judge.setting.step, Vec::<PlannedScene>::new());
     for count in 1..=MOST_WRITES {
         let requests =
             [rehearsal.lead_up(step, count), vec![step.into(), rehearsal.of_the_second_user(step)]].concat();
         if all.last().is_none_or(|it| it.scene.requests != requests) {
             let at = format!("from {} on", rehearsal.name(requests[0].step));
-            all.push(Aimed { at, scene: Scene::reference(&requests, Depth::Stored), is_likely: count <= 2 });
+            all.push(PlannedScene {
+                at,
+                scene: Scene::reference(&requests, Depth::Stored),
+                is_likely: count <= 2,
+            });
         }
     }
     Ok(all)

@@ -1,6 +1,6 @@
 //! The program that works on a step after its reply loses a server, or the reply to a commit.
 
-use super::{Aimed, Kind, OF_JOBS, once};
+use super::{Kind, OF_JOBS, PlannedScene, once};
 use crate::jobs::Jobs;
 use crate::judge::{Asked, Judge};
 use crate::scene::Fault;
@@ -16,7 +16,7 @@ pub(super) const KIND: Kind = Kind {
     ..OF_JOBS
 };
 
-fn scenes(judge: &mut Judge<'_>, spec: &TrialSpec) -> Asked<Vec<Aimed>> {
+fn scenes(judge: &mut Judge<'_>, spec: &TrialSpec) -> Asked<Vec<PlannedScene>> {
     let mut all = judge.aimed_at_its_jobs(spec, Fault::Outage, None)?;
     all.extend(judge.aimed_at_its_jobs(spec, Fault::LostReply, None)?);
     Ok(all)

@@ -1,7 +1,7 @@
 //! A job is held while a later step runs, or while its lease ends and other workers and ticks have their turn. Or the
 //! request is held, and its job overtakes it.
 
-use super::{Aimed, Kind, OF_JOBS, Turn, callback, slow_dependency};
+use super::{Kind, OF_JOBS, PlannedScene, Turn, callback, slow_dependency};
 use crate::jobs::Jobs;
 use crate::judge::{Asked, Judge};
 use crate::scene::{Fault, Request, Scene};
@@ -29,7 +29,7 @@ fn turns(step: &Subject) -> Vec<Turn<'_>> {
     rivals.enumerate().filter(|_| step.jobs != Jobs::None && !step.is_login).collect()
 }
 
-fn scenes(judge: &mut Judge<'_>, spec: &TrialSpec) -> Asked<Vec<Aimed>> {
+fn scenes(judge: &mut Judge<'_>, spec: &TrialSpec) -> Asked<Vec<PlannedScene>> {
     let (own, mut all) = (judge.setting.own(), Vec::new());
     let tail = judge.tail()?;
     if tail.places_for(Fault::Stall).is_empty() {
@@ -38,7 +38,11 @@ fn scenes(judge: &mut Judge<'_>, spec: &TrialSpec) -> Asked<Vec<Aimed>> {
     if spec.other.is_none() {
         let scene = Scene::new(vec![own.clone()], Fault::Stall, None);
         let has_replicas = !judge.rehearsal().echoing_replicas(own.step, true).is_empty();
-        all.extend(has_replicas.then(|| Aimed { at: "all replicas at once".into(), scene, is_likely: true }));
+        all.extend(has_replicas.then(|| PlannedScene {
+            at: "all replicas at once".into(),
+            scene,
+            is_likely: true,
+        }));
         if tail.late_commits().count() > MOST_COMMITS {
             judge.memory.omissions.insert(format!(
                 "a job overtook its request at only {MOST_COMMITS} of that request's commits"
@@ -57,7 +61,11 @@ fn scenes(judge: &mut Judge<'_>, spec: &TrialSpec) -> Asked<Vec<Aimed>> {
         let (remark, is_likely) =
             if spec.other.is_none() { (", while the step is sent again", false) } else { ("", true) };
         let races = judge.aimed_at_its_jobs(spec, Fault::Stall, Some(&rival))?.into_iter();
-        all.extend(races.map(|it| Aimed { at: it.at + remark, is_likely: it.is_likely && is_likely, ..it }));
+        all.extend(races.map(|it| PlannedScene {
+            at: it.at + remark,
+            is_likely: it.is_likely && is_likely,
+            ..it
+        }));
     }
     Ok(all)
 }

@@ -1,6 +1,6 @@
 //! Replicas lag while a step and those up to the next write run. The reference run sends the same at the same pace.
 
-use super::{Aimed, Kind, USUAL, once};
+use super::{Kind, PlannedScene, USUAL, once};
 use crate::judge::{Alarm, Asked, Flaw, Judge};
 use crate::scene::{Request, Scene, SceneKind, Variation};
 use crate::spec::TrialSpec;
@@ -16,13 +16,13 @@ pub(super) const KIND: Kind = Kind {
     ..USUAL
 };
 
-fn scenes(judge: &mut Judge<'_>, _: &TrialSpec) -> Asked<Vec<Aimed>> {
+fn scenes(judge: &mut Judge<'_>, _: &TrialSpec) -> Asked<Vec<PlannedScene>> {
     let (rehearsal, step) = (judge.rehearsal(), judge.setting.step);
-    let last = (step + 1..rehearsal.parts.len())
+    let last = (step + 1..rehearsal.profiles.len())
         .find(|it| rehearsal.writes(*it))
-        .unwrap_or(rehearsal.parts.len() - 1);
+        .unwrap_or(rehearsal.profiles.len() - 1);
     let scene = Scene::new((step..=last).map(Request::from).collect(), SceneKind::Lag, None);
-    Ok(Vec::from_iter((last > step).then(|| Aimed {
+    Ok(Vec::from_iter((last > step).then(|| PlannedScene {
         at: "the next steps".to_owned(),
         scene,
         is_likely: true,

@@ -2,7 +2,7 @@
 //!
 //! What was meant to expire stays expired after a restart. So what a restart repairs has gone stale in a program.
 
-use super::{Aimed, Kind, OF_SERVICE, once};
+use super::{Kind, OF_SERVICE, PlannedScene, once};
 use crate::judge::{Alarm, Asked, Flaw, Judge};
 use crate::observation::Answer;
 use crate::scene::{Scene, Strain, Variation};
@@ -27,14 +27,14 @@ pub(super) const KIND: Kind = Kind {
 };
 
 /// A request that works again and again is also sent before the waits, since a program may fetch a token at its first use.
-fn scenes(judge: &mut Judge<'_>, _: &TrialSpec) -> Asked<Vec<Aimed>> {
+fn scenes(judge: &mut Judge<'_>, _: &TrialSpec) -> Asked<Vec<PlannedScene>> {
     let mut all = Vec::new();
-    for Aimed { at, scene, is_likely } in judge.strains(&Strain::Later { waits_s: Vec::new() })? {
+    for PlannedScene { at, scene, is_likely } in judge.strains(&Strain::Later { waits_s: Vec::new() })? {
         let request = &scene.requests[0];
         let can_be_repeated = request.step != judge.setting.step
             || judge.reference(&[judge.setting.own(), request.clone()], judge.memory.depth)?.answers[1]
                 .is_success;
-        let aimed = |words: &str, waits_s| Aimed {
+        let aimed = |words: &str, waits_s| PlannedScene {
             at: format!("{at}: after {words}"),
             scene: scene.under(Strain::Later { waits_s }),
             is_likely,
@@ -134,7 +134,7 @@ fn judge(judge: &mut Judge<'_>, whole: &Scene) -> Asked<Vec<Alarm>> {
             fate(judge, whole, place)?,
             whole.under(Strain::Later { waits_s: waits_s(whole)[..=place].to_vec() }),
         );
-        if own == Fate::Works || fate(judge, &whole.spared(), place)? != Fate::Works {
+        if own == Fate::Works || fate(judge, &whole.control(), place)? != Fate::Works {
             continue;
         } else if own == Fate::HasExpired {
             match stale_refusal(judge, &scene, WAITS_S[rank].1)? {

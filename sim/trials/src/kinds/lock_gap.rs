@@ -5,7 +5,7 @@
 use crate::judge::{Alarm, Asked, Judge};
 use crate::observation::Observation;
 use crate::rehearsal::Rehearsal;
-use crate::scene::{Aim, Handover, Meeting, Scene, SceneKind};
+use crate::scene::{Handover, InjectionPoint, Meeting, Scene, SceneKind};
 use seedstorm_protocols::trace::{Act, Event, FILE_READ};
 use std::time::Duration;
 
@@ -14,11 +14,13 @@ const MOST_READS: usize = 12;
 
 /// For a race whose hold has done no damage. It goes back from there, read by read, for as long as the rival is kept out.
 pub(super) fn search(judge: &mut Judge<'_>, race: &Scene, seen: &Observation) -> Asked<Option<Alarm>> {
-    let (Some(aim), Some(handover)) = (&race.aim, handover_for(judge, race, seen)?) else { return Ok(None) };
-    let reads = reads_before(judge, race, aim, seen)?;
+    let (Some(point), Some(handover)) = (&race.point, handover_for(judge, race, seen)?) else {
+        return Ok(None);
+    };
+    let reads = reads_before(judge, race, point, seen)?;
     for read in reads.iter().rev().take(MOST_READS) {
         let kind = SceneKind::Race(Meeting::FairLocks(handover));
-        let scene = Scene { kind, aim: Some(read.clone()), ..race.clone() };
+        let scene = Scene { kind, point: Some(read.clone()), ..race.clone() };
         let alarm = judge.judge(&scene)?;
         if alarm.is_some() || judge.memory.divergence.is_some() {
             return Ok(alarm);
@@ -69,19 +71,24 @@ fn handover_for(judge: &Judge<'_>, race: &Scene, seen: &Observation) -> Asked<Op
 }
 
 /// The reads of data that the first request makes before it comes to `write`, in their order.
-fn reads_before(judge: &Judge<'_>, race: &Scene, write: &Aim, seen: &Observation) -> Asked<Vec<Aim>> {
+fn reads_before(
+    judge: &Judge<'_>,
+    race: &Scene,
+    write: &InjectionPoint,
+    seen: &Observation,
+) -> Asked<Vec<InjectionPoint>> {
     let rehearsal = judge.rehearsal();
     // Reads of files are heard only while a trap waits for one. No read has this shape, so nothing is held.
-    let no_read = Aim { shape: FILE_READ.to_owned(), nth: 1, then: None };
+    let no_read = InjectionPoint { shape: FILE_READ.to_owned(), nth: 1, then: None };
     let has_files = !rehearsal.stores.sqlite.is_empty()
         || seen.events.iter().any(|event| rehearsal.is_in_a_data_file(event));
     let events = match has_files {
-        true => &judge.see(&Scene { aim: Some(no_read), ..race.clone() })?.get().events,
+        true => &judge.see(&Scene { point: Some(no_read), ..race.clone() })?.get().events,
         false => &seen.events,
     };
     let end = (0..events.len()).find(|place| write.is_last_of(&events[..=*place])).unwrap_or(0);
     let reads = (0..end).filter(|place| rehearsal.reads_data(&events[*place], events));
-    Ok(reads.map(|place| Aim::at(events, place)).collect())
+    Ok(reads.map(|place| InjectionPoint::at(events, place)).collect())
 }
 
 impl Rehearsal {
@@ -91,7 +98,7 @@ impl Rehearsal {
             let changes_it = |other: &Event| other.peer == event.peer && self.is_in_a_data_file(other);
             self.sqlite_of(event).is_some() || events.iter().any(changes_it)
         } else {
-            event.act == Act::Send && self.is_news(event) && !event.statement.reads.is_empty()
+            event.act == Act::Send && self.is_foreground(event) && !event.statement.reads.is_empty()
         }
     }
 }

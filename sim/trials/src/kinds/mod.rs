@@ -1,9 +1,9 @@
-//! The one table of the kinds of trial. Each row has a file of its name, which says when the kind has its turn, what its
-//! scenes are, and how they are judged. `aims` finds the statements of a request for a fault, `prediction` the
+//! The one table of the kinds of trial. Each row has a file of its name, which says when the kind has its turn, what
+//! its scenes are, and how they are judged. `points` finds the statements of a request for a fault, `prediction` the
 //! likeliest of them, and `tail` those of its jobs.
 
-mod aims;
 mod lock_gap;
+mod points;
 mod prediction;
 mod tail;
 
@@ -70,7 +70,7 @@ pub(crate) fn row(kind: TrialKind) -> Option<&'static Kind> {
 }
 
 /// One scene of a trial.
-pub(crate) struct Aimed {
+pub(crate) struct PlannedScene {
     /// The words that a case has for it.
     pub(crate) at: String,
     pub(crate) scene: Scene,
@@ -93,8 +93,8 @@ pub(crate) struct Kind {
     turns: fn(&Subject) -> Vec<Turn<'_>>,
     /// Whether the sweep of a long flow has this turn.
     is_likely: fn(&Subject, Option<&String>) -> bool,
-    /// See [`crate::Setting::is_patient`].
-    pub(crate) is_patient: bool,
+    /// See [`crate::Setting::waits_for_jobs`].
+    pub(crate) waits_for_jobs: bool,
     /// See [`crate::Setting::starts_anew`].
     pub(crate) starts_anew: bool,
     /// See [`is_of_service`].
@@ -102,7 +102,7 @@ pub(crate) struct Kind {
     /// A second user signs in first.
     pub(crate) has_two_users: bool,
     pub(crate) prelude: Option<Planner>,
-    pub(crate) scenes: fn(&mut Judge<'_>, &TrialSpec) -> Asked<Vec<Aimed>>,
+    pub(crate) scenes: fn(&mut Judge<'_>, &TrialSpec) -> Asked<Vec<PlannedScene>>,
     pub(crate) judge: fn(&mut Judge<'_>, &Scene) -> Asked<Vec<Alarm>>,
 }
 
@@ -117,7 +117,7 @@ const USUAL: Kind = Kind {
     checker: "serializability",
     turns: |_| Vec::new(),
     is_likely: |_, _| true,
-    is_patient: false,
+    waits_for_jobs: false,
     starts_anew: false,
     is_of_service: false,
     has_two_users: false,
@@ -127,15 +127,19 @@ const USUAL: Kind = Kind {
 };
 
 /// The same for a kind that is about what follows a request.
-const OF_JOBS: Kind =
-    Kind { is_likely: |step, _| step.jobs == Jobs::Heard, is_patient: true, judge: callback::judge, ..USUAL };
+const OF_JOBS: Kind = Kind {
+    is_likely: |step, _| step.jobs == Jobs::Heard,
+    waits_for_jobs: true,
+    judge: callback::judge,
+    ..USUAL
+};
 
 /// The same for a kind that asks whether the application keeps serving.
 const OF_SERVICE: Kind = Kind { technique: "pools", checker: "recovery", is_of_service: true, ..USUAL };
 
 /// A trial of a step.
 #[derive(Clone, Copy)]
-pub struct Wish<'a> {
+pub struct PlannedTrial<'a> {
     /// The trials of the first rounds come first.
     pub round: usize,
     /// What happens to the step.
@@ -147,10 +151,10 @@ pub struct Wish<'a> {
 }
 
 /// The trials of a step that a technique draws.
-pub fn wishes<'a>(technique: &str, subject: &'a Subject) -> Vec<Wish<'a>> {
+pub fn planned_trials<'a>(technique: &str, subject: &'a Subject) -> Vec<PlannedTrial<'a>> {
     let rows = TABLE.into_iter().filter(|(_, row)| row.technique == technique);
     rows.flat_map(|(kind, row)| {
-        let wish = move |(round, rival)| Wish {
+        let planned = move |(round, rival)| PlannedTrial {
             round,
             kind,
             rival,
@@ -159,7 +163,7 @@ pub fn wishes<'a>(technique: &str, subject: &'a Subject) -> Vec<Wish<'a>> {
                 false => (row.is_likely)(subject, rival) && !subject.defers(kind),
             },
         };
-        (row.turns)(subject).into_iter().map(wish)
+        (row.turns)(subject).into_iter().map(planned)
     })
     .collect()
 }
@@ -189,7 +193,8 @@ pub fn title(kind: TrialKind) -> &'static str {
 
 /// Whether only a trial of this kind can tell if its step has what it needs, such as a job or a limit.
 pub fn may_find_nothing(kind: TrialKind) -> bool {
-    row(kind).is_some_and(|it| it.is_patient || it.starts_anew || it.has_two_users || it.prelude.is_some())
+    row(kind)
+        .is_some_and(|it| it.waits_for_jobs || it.starts_anew || it.has_two_users || it.prelude.is_some())
 }
 
 /// Whether it asks if the application keeps serving, and not which state it leaves.
@@ -234,8 +239,12 @@ mod tests {
 
     /// All trials of a step, each with whether the sweep has it.
     fn trials(step: &Subject) -> Vec<(TrialKind, Option<&str>, bool)> {
-        let all = ["races", "interruptions", "durability", "pools"].map(|technique| wishes(technique, step));
-        all.concat().iter().map(|wish| (wish.kind, wish.rival.map(String::as_str), wish.is_likely)).collect()
+        let all = ["races", "interruptions", "durability", "pools"]
+            .map(|technique| planned_trials(technique, step));
+        all.concat()
+            .iter()
+            .map(|planned| (planned.kind, planned.rival.map(String::as_str), planned.is_likely))
+            .collect()
     }
 
     #[test]

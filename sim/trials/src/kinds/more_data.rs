@@ -1,8 +1,8 @@
 //! A step that adds rows is repeated, and the statements of the reads are counted before and after.
 
-use super::{Aimed, Kind, OF_SERVICE, once};
+use super::{Kind, OF_SERVICE, PlannedScene, once};
 use crate::judge::{Alarm, Asked, Judge};
-use crate::scene::{Aim, Request, Scene, SceneKind, Strain};
+use crate::scene::{InjectionPoint, Request, Scene, SceneKind, Strain};
 use crate::spec::TrialSpec;
 
 pub(crate) const N_PLUS_ONE: &str = "n-plus-one";
@@ -21,7 +21,7 @@ pub(super) const KIND: Kind = Kind {
     ..OF_SERVICE
 };
 
-fn scenes(judge: &mut Judge<'_>, _: &TrialSpec) -> Asked<Vec<Aimed>> {
+fn scenes(judge: &mut Judge<'_>, _: &TrialSpec) -> Asked<Vec<PlannedScene>> {
     let fresh = judge.repeatable()?;
     let reads = judge.rehearsal().lists_of(fresh.step);
     if reads.len() > MOST_READS {
@@ -34,7 +34,7 @@ fn scenes(judge: &mut Judge<'_>, _: &TrialSpec) -> Asked<Vec<Aimed>> {
     let writes = (0..TIMES).map(|number| fresh.copy(number)).collect();
     let scene = Scene::new(reads.collect(), SceneKind::Strain(Strain::MoreData { writes }), None);
     let has_grown = judge.see(&scene)?.service.accepted > FEWEST;
-    Ok(Vec::from_iter(has_grown.then(|| Aimed {
+    Ok(Vec::from_iter(has_grown.then(|| PlannedScene {
         at: "ten times the data".to_owned(),
         scene,
         is_likely: true,
@@ -63,8 +63,8 @@ fn judge(judge: &mut Judge<'_>, scene: &Scene) -> Asked<Vec<Alarm>> {
             "`{name}` makes {now} statements after {times} `{step}`, and {before} after one. For each row it sends `{shape}`"
         );
         // The first may be sent from another line.
-        let aim = Aim { shape: shape.clone(), nth: counts[shape], then: None };
-        let alone = Scene { requests: vec![read.clone()], aim: Some(aim), ..scene.clone() };
+        let point = InjectionPoint { shape: shape.clone(), nth: counts[shape], then: None };
+        let alone = Scene { requests: vec![read.clone()], point: Some(point), ..scene.clone() };
         judge.see(&alone)?;
         alarms.push(Alarm::degraded(&alone, N_PLUS_ONE, name, sentence));
     }

@@ -1,6 +1,6 @@
 //! A server that a step calls goes away. That shows most of what a kill does, and needs no restart.
 
-use super::aims::Standing;
+use super::points::Standing;
 use super::{Kind, USUAL, once};
 use crate::scene::Fault;
 

@@ -1,6 +1,6 @@
 //! All machines lose power as soon as a step is acknowledged.
 
-use super::{Aimed, Kind, USUAL, once};
+use super::{Kind, PlannedScene, USUAL, once};
 use crate::judge::{Asked, Judge};
 use crate::scene::{Depth, Scene, SceneKind};
 use crate::spec::TrialSpec;
@@ -24,12 +24,12 @@ pub(super) const KIND: Kind = Kind {
     ..USUAL
 };
 
-fn scenes(judge: &mut Judge<'_>, _: &TrialSpec) -> Asked<Vec<Aimed>> {
+fn scenes(judge: &mut Judge<'_>, _: &TrialSpec) -> Asked<Vec<PlannedScene>> {
     let scene = |luck| Scene::new(vec![judge.setting.step.into()], SceneKind::PowerLoss(luck), None);
     // What a store loses by its settings, it loses in one step or another. A step's own files have only its own trial.
     let has_its_own_risk =
         judge.memory.depth > Depth::Stored || judge.rehearsal().has_loose_ends(judge.setting.step);
-    let aimed = |luck| Aimed {
+    let aimed = |luck| PlannedScene {
         at: format!("power loss {luck}"),
         scene: scene(luck),
         is_likely: luck == 1 || has_its_own_risk,

@@ -1,5 +1,6 @@
-//! Which aims of a request are likeliest to do damage, by the tables that its statements read and write. A trace has no
-//! error paths, triggers or locks in memory, so this only orders the work: the other aims have their trials later.
+//! Which injection points of a request are likeliest to do damage, by the tables that its statements read and write. A
+//! trace has no error paths, triggers or locks in memory, so this only orders the work: the other injection points have
+//! their trials later.
 
 use crate::rehearsal::{ANY_TABLE, Rehearsal, Touch, bare};
 use crate::scene::Fault;
@@ -22,7 +23,7 @@ fn is_a_plain_insert(event: &Event) -> bool {
 impl Rehearsal {
     /// Whether the statements of a step say all that it does to its stores.
     pub(super) fn is_heard(&self, step: usize) -> bool {
-        let own = || self.parts[step].own.iter().filter(|it| !it.is_external);
+        let own = || self.profiles[step].own.iter().filter(|it| !it.is_external);
         own().any(|it| !self.tables_written(it).is_empty())
             && own().all(|it| !it.statement.is_opaque && self.sqlite_of(it).is_none())
             && !self.writes_through_functions(step)
@@ -44,9 +45,9 @@ impl Rehearsal {
     /// what no serial order does. Two that only add rows to a table, as to a log, do not meet there.
     pub(crate) fn may_form_a_cycle(&self, [one, other]: [usize; 2]) -> bool {
         let changes = |step: usize| {
-            let part = &self.parts[step];
-            let assets = self.footprint(part).map(|(asset, touch)| (asset.name(), *touch == Touch::Added));
-            let named = part.own.iter().flat_map(|event| {
+            let profile = &self.profiles[step];
+            let assets = self.footprint(profile).map(|(asset, touch)| (asset.name(), *touch == Touch::Added));
+            let named = profile.own.iter().flat_map(|event| {
                 self.tables_written(event).into_iter().map(|it| (it.as_str(), is_a_plain_insert(event)))
             });
             let is_a_session = |table: &str| self.session_keys.iter().any(|keys| keys.name() == table);
@@ -55,7 +56,7 @@ impl Rehearsal {
         let is_the_same =
             |one: &str, other: &str| bare(one) == bare(other) || [one, other].contains(&ANY_TABLE);
         let disturbs = |writer: usize, victim: usize| {
-            let reads = || self.parts[victim].own.iter().flat_map(|it| &it.statement.reads);
+            let reads = || self.profiles[victim].own.iter().flat_map(|it| &it.statement.reads);
             changes(writer).into_iter().any(|(table, adds)| {
                 reads().any(|it| is_the_same(it, table))
                     || changes(victim).iter().any(|it| is_the_same(it.0, table) && !(adds && it.1))
@@ -148,7 +149,7 @@ impl Rehearsal {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::rehearsal::Part;
+    use crate::rehearsal::StepProfile;
     use seedstorm_protocols::Statement;
     use seedstorm_protocols::trace::{Act, Cause, Listener, Peer};
 
@@ -190,12 +191,12 @@ mod tests {
 
     fn likeliest(fault: Fault, own: &str, rival: &str) -> BTreeSet<usize> {
         let own = events(own);
-        let is_an_aim = |it: &Statement| match fault {
+        let is_a_point = |it: &Statement| match fault {
             Fault::Hold => true,
             Fault::LostReply => it.commits,
             _ => it.is_first_write,
         };
-        let places = Vec::from_iter((0..own.len()).filter(|it| is_an_aim(&own[*it].statement)));
+        let places = Vec::from_iter((0..own.len()).filter(|it| is_a_point(&own[*it].statement)));
         Rehearsal::default().likeliest(fault, (&own, &places), &events(rival)).into_iter().collect()
     }
 
@@ -210,8 +211,8 @@ mod tests {
     #[test]
     fn two_steps_form_a_cycle_only_if_each_disturbs_the_other() {
         let cycle = |words: [&str; 2]| {
-            let parts = words.map(|it| Part { own: events(it), ..Part::default() }).into();
-            Rehearsal { parts, ..Rehearsal::default() }.may_form_a_cycle([0, 1])
+            let profiles = words.map(|it| StepProfile { own: events(it), ..StepProfile::default() }).into();
+            Rehearsal { profiles, ..Rehearsal::default() }.may_form_a_cycle([0, 1])
         };
         assert!(cycle(["r:seats i:bookings", "r:bookings u:seats"]));
         assert!(cycle(["u:stock", "i:stock"]));

@@ -1,6 +1,6 @@
 //! A step is held at a statement while it runs a second time, or while another step does.
 
-use super::{Aimed, Kind, Turn, USUAL, lock_gap};
+use super::{Kind, PlannedScene, Turn, USUAL, lock_gap};
 use crate::judge::{Alarm, Asked, Flaw, Judge, allowed};
 use crate::observation::{Answer, Observation};
 use crate::rehearsal::Touch;
@@ -37,26 +37,30 @@ fn conflicts(step: &Subject, rival: Option<&String>) -> bool {
     rival.is_none_or(|name| !step.distant.contains(name) && !step.incidental_partners.contains(name))
 }
 
-fn scenes(judge: &mut Judge<'_>, spec: &TrialSpec) -> Asked<Vec<Aimed>> {
+fn scenes(judge: &mut Judge<'_>, spec: &TrialSpec) -> Asked<Vec<PlannedScene>> {
     let own = Request::from(judge.setting.step);
     let rival =
         Request { is_rival: judge.setting.has_several_targets, ..spec.other.unwrap_or(own.step).into() };
     let mut all = between(judge, spec, [own.clone(), rival.clone()])?;
     if let Some(fresh) = if spec.other.is_none() && !all.is_empty() { judge.fresh(&own)? } else { None } {
         let more = between(judge, spec, [own, Request { is_rival: rival.is_rival, ..fresh }])?;
-        all.extend(more.into_iter().map(|it| Aimed { at: it.at + ", against fresh values", ..it }));
+        all.extend(more.into_iter().map(|it| PlannedScene { at: it.at + ", against fresh values", ..it }));
     }
     Ok(all)
 }
 
 /// The races of the pair of the prelude.
-pub(super) fn after_a_prelude(judge: &mut Judge<'_>, spec: &TrialSpec) -> Asked<Vec<Aimed>> {
+pub(super) fn after_a_prelude(judge: &mut Judge<'_>, spec: &TrialSpec) -> Asked<Vec<PlannedScene>> {
     let Some([own, rival]) = judge.setting.prelude.pair.clone() else { return Ok(Vec::new()) };
     between(judge, spec, [own, Request { is_rival: judge.setting.has_several_targets, ..rival }])
 }
 
 /// Of two different steps, each is held in turn.
-pub(super) fn between(judge: &mut Judge<'_>, spec: &TrialSpec, pair: [Request; 2]) -> Asked<Vec<Aimed>> {
+pub(super) fn between(
+    judge: &mut Judge<'_>,
+    spec: &TrialSpec,
+    pair: [Request; 2],
+) -> Asked<Vec<PlannedScene>> {
     let answer = &judge.reference(&pair[1..], judge.memory.depth)?.answers[0];
     // The rival needs a step that lies between the two.
     if !answer.is_success {
@@ -82,9 +86,13 @@ pub(super) fn between(judge: &mut Judge<'_>, spec: &TrialSpec, pair: [Request; 2
     let more = Vec::from_iter(
         salts.map(|it| (format!("both at once #{}", it + 1), scene.varied(Variation::Reseeded(!it)))),
     );
-    let aimless = [("both at once".to_owned(), scene)].into_iter().chain(more);
-    all.extend(aimless.map(|(at, scene)| Aimed { at, scene, is_likely }));
-    all.extend(may_deadlock.then(|| Aimed { at: "call by call".into(), scene: in_step, is_likely: true }));
+    let simultaneous = [("both at once".to_owned(), scene)].into_iter().chain(more);
+    all.extend(simultaneous.map(|(at, scene)| PlannedScene { at, scene, is_likely }));
+    all.extend(may_deadlock.then(|| PlannedScene {
+        at: "call by call".into(),
+        scene: in_step,
+        is_likely: true,
+    }));
     Ok(all)
 }
 
@@ -102,7 +110,7 @@ pub(super) fn judge(judge: &mut Judge<'_>, scene: &Scene) -> Asked<Vec<Alarm>> {
     // A lock in memory cannot be heard, so nothing can aim at the gap between two sections that it guards.
     let (rehearsal, held) = (judge.rehearsal(), seen.caught.map(|place| &seen.events[place]));
     if held.is_some_and(|it| it.file().is_some() && it.act != Act::Sync && rehearsal.sqlite_of(it).is_none())
-        && scene.aim.as_ref().is_some_and(|it| it.nth > 1)
+        && scene.point.as_ref().is_some_and(|it| it.nth > 1)
         && seen.answers[1].at_ns > seen.released_ns
     {
         let name = rehearsal.name(scene.requests[0].step);
@@ -173,11 +181,11 @@ fn server_error(judge: &Judge<'_>, scene: &Scene, seen: &Observation) -> Asked<O
     let Some(failed) = failed.or(victims.first().map(|it| &seen.answers[*it])) else { return Ok(None) };
     // The hold itself may outlast a timeout of the application.
     let slow = Scene {
-        aim: scene.aim.clone(),
+        point: scene.point.clone(),
         ..Scene::reference(&scene.requests[..1], scene.depth).varied(Variation::Slow)
     };
     let mut controls = Vec::from_iter(allowed(scene, &[]).iter().map(|it| Scene::reference(it, scene.depth)));
-    controls.extend((scene.aim.is_some() && seen.answers[0].is_a_server_error()).then_some(slow));
+    controls.extend((scene.point.is_some() && seen.answers[0].is_a_server_error()).then_some(slow));
     let mut usual = Vec::new();
     for control in controls {
         let calm = judge.see(&control)?;
@@ -202,8 +210,9 @@ fn server_error(judge: &Judge<'_>, scene: &Scene, seen: &Observation) -> Asked<O
 fn are_both_accepted(judge: &Judge<'_>, scene: &Scene, seen: &Observation) -> Asked<bool> {
     let rehearsal = judge.rehearsal();
     let only_deletes = |request: &Request| {
-        let part = &rehearsal.parts[request.step];
-        part.method == "DELETE" || rehearsal.data_changes(part).all(|(_, touch)| *touch == Touch::Removed)
+        let profile = &rehearsal.profiles[request.step];
+        profile.method == "DELETE"
+            || rehearsal.data_changes(profile).all(|(_, touch)| *touch == Touch::Removed)
     };
     if scene.requests.iter().any(only_deletes) || !seen.answers.iter().all(|it| it.is_success) {
         return Ok(false);

@@ -45,7 +45,7 @@ impl Rehearsal {
     /// For the second user: so many of the writes before a step, and the forms of those and of the step.
     pub(super) fn lead_up(&self, step: usize, count: usize) -> Order {
         let first = self.second_user.iter().flat_map(|it| it.steps.last()).map(|it| it + 1).sum::<usize>();
-        let is_a_write = |it: &usize| self.is_optional(*it) && !self.parts[*it].is_a_callback;
+        let is_a_write = |it: &usize| self.is_optional(*it) && !self.profiles[*it].is_a_callback;
         let writes = Vec::from_iter((first..step).rev().filter(is_a_write).take(count));
         let forms = writes.iter().chain([&step]).flat_map(|it| self.forms_of(*it)).filter(|it| *it >= first);
         let steps = BTreeSet::from_iter(forms.chain(writes.iter().copied()));

@@ -2,11 +2,11 @@
 //!
 //! A database is left out. Its timeouts are the server's own, and that never gets a statement which is held.
 
-use super::{Aimed, Kind, OF_SERVICE, again, once};
+use super::{Kind, OF_SERVICE, PlannedScene, again, once};
 use crate::judge::{Alarm, Asked, Judge, seconds};
 use crate::observation::Observation;
 use crate::player::{AFTERMATH, AN_HOUR};
-use crate::scene::{Aim, Fault, Scene, Strain};
+use crate::scene::{Fault, InjectionPoint, Scene, Strain};
 use crate::spec::TrialSpec;
 use seedstorm_protocols::trace::{Act, Event, Peer};
 use std::collections::BTreeSet;
@@ -25,10 +25,10 @@ pub(super) const KIND: Kind = Kind {
     ..OF_SERVICE
 };
 
-fn scenes(judge: &mut Judge<'_>, spec: &TrialSpec) -> Asked<Vec<Aimed>> {
+fn scenes(judge: &mut Judge<'_>, spec: &TrialSpec) -> Asked<Vec<PlannedScene>> {
     let (rehearsal, mut all) = (judge.rehearsal(), Vec::new());
     let silence = Strain::Unanswered { fault: Fault::Silence, copies: spec.copies() };
-    for Aimed { at, scene, is_likely } in judge.strains(&silence)? {
+    for PlannedScene { at, scene, is_likely } in judge.strains(&silence)? {
         let (step, mut known) = (scene.requests[0].step, BTreeSet::new());
         let is_a_store = |peer| rehearsal.protocol_of(peer).is_some();
         // Each route of a service may have a client of its own.
@@ -36,8 +36,8 @@ fn scenes(judge: &mut Judge<'_>, spec: &TrialSpec) -> Asked<Vec<Aimed>> {
             .dependencies(step)
             .filter(|it| known.insert((&it.1.peer, (!is_a_store(&it.1.peer)).then(|| it.1.shape()))))
         {
-            let aim = Aim::at(&rehearsal.parts[step].own, place);
-            let scene = Scene { aim: Some(aim.clone()), ..scene.clone() };
+            let point = InjectionPoint::at(&rehearsal.profiles[step].own, place);
+            let scene = Scene { point: Some(point.clone()), ..scene.clone() };
             let once = |fault| scene.under(Strain::Unanswered { fault, copies: 1 });
             let alone = once(Fault::Silence);
             let absence = (!is_a_store(&call.peer)).then(|| ("away at", once(Fault::Absence)));
@@ -50,7 +50,7 @@ fn scenes(judge: &mut Judge<'_>, spec: &TrialSpec) -> Asked<Vec<Aimed>> {
             for (words, scene) in
                 [("no answers to", scene), ("no answer to", alone), late].into_iter().chain(absence)
             {
-                all.push(Aimed { at: format!("{at}: {words} {}", aim.words()), scene, is_likely });
+                all.push(PlannedScene { at: format!("{at}: {words} {}", point.words()), scene, is_likely });
             }
         }
     }
@@ -95,7 +95,7 @@ fn judge(judge: &mut Judge<'_>, scene: &Scene) -> Asked<Vec<Alarm>> {
         }
         () => return Ok(Vec::new()),
     };
-    let calm = judge.see(&scene.spared())?;
+    let calm = judge.see(&scene.control())?;
     // A health check or a poller calls it too, and may be all that was counted. One that calls it once, to deliver
     // something, calls again and again while it is away.
     let (first, later) = calm
@@ -103,7 +103,7 @@ fn judge(judge: &mut Judge<'_>, scene: &Scene) -> Asked<Vec<Alarm>> {
         .iter()
         .filter(|it| it.peer == *peer)
         .partition::<Vec<_>, _>(|it| it.at_ns <= calm.answers[0].at_ns);
-    let own = &judge.rehearsal().parts[scene.requests[0].step].own;
+    let own = &judge.rehearsal().profiles[scene.requests[0].step].own;
     let are_known = first.iter().all(|call| own.iter().any(|it| it.shape() == call.shape()));
     let are_its_own = later.is_empty() && are_known && attempts.len() >= 2 * first.len();
     let checker =
@@ -137,7 +137,8 @@ pub(super) fn job_without_a_timeout(judge: &Judge<'_>, scene: &Scene) -> Asked<O
     let (scene, rehearsal) = (scene.at(judge.memory.depth), judge.rehearsal());
     let (seen, usual) = (judge.see(&scene)?, judge.reference(&scene.requests, scene.depth)?);
     let Some((place, call)) = seen.caught.map(|it| (it, &seen.events[it])) else { return Ok(None) };
-    let is_its_work = |it: &&Event| it.actor == call.actor && it.act != Act::Receive && rehearsal.is_news(it);
+    let is_its_work =
+        |it: &&Event| it.actor == call.actor && it.act != Act::Receive && rehearsal.is_foreground(it);
     let mut usual = usual.events.iter().filter(is_its_work).skip_while(|it| it.shape() != call.shape());
     let (next, expected) = (seen.events[place + 1..].iter().find(is_its_work), usual.nth(1));
     let has_waited = next.zip(expected).is_some_and(|(next, expected)| {

@@ -56,7 +56,7 @@ impl<L: Lab> Player<'_, L> {
     fn waiting_replicas(&self, scene: &Scene) -> Vec<usize> {
         match scene.fault() {
             Some(Fault::Stall | Fault::Delay) => Vec::new(),
-            _ => self.rehearsal.echoing_replicas(self.step, self.setting.is_patient),
+            _ => self.rehearsal.echoing_replicas(self.step, self.setting.waits_for_jobs),
         }
     }
 
@@ -72,7 +72,7 @@ impl<L: Lab> Player<'_, L> {
         }
     }
 
-    /// Gives jobs their time. It ends early if the scene has something to do as soon as its aim is held.
+    /// Gives jobs their time. It ends early if the scene has something to do as soon as its injection point is held.
     async fn rest(&self, is_urgent: bool) {
         rt::select! {
             () = self.settle(Depth::Shown) => {}
@@ -85,7 +85,7 @@ impl<L: Lab> Player<'_, L> {
         seen.leaps.push(first);
         self.take_turns(scene);
         if time == A_MINUTE {
-            // A hold of some seconds ends by itself, and any other aim is attended to at once.
+            // A hold of some seconds ends by itself, and any other injection point is attended to at once.
             let was_free = lab.caught().is_none() && scene.fault() != Some(Fault::Delay);
             let _ = timeout(time, until(|| was_free && lab.caught().is_some())).await;
         } else {
@@ -96,7 +96,7 @@ impl<L: Lab> Player<'_, L> {
         // What has been said after earlier leaps too is the housekeeping of a schedule.
         let earlier = seen.leaps[..seen.leaps.len() - 1].last_chunk::<2>().copied();
         let is_work = |it: &Event| {
-            self.rehearsal.is_news(it) && (it.file().is_none() || self.rehearsal.is_in_a_journal(it))
+            self.rehearsal.is_foreground(it) && (it.file().is_none() || self.rehearsal.is_in_a_journal(it))
         };
         let has_news = lab.with_trace(|trace| {
             let is_routine = |shape: &str| {
@@ -122,7 +122,7 @@ impl<L: Lab> Player<'_, L> {
         seen: &mut Observation,
     ) -> Result<Vec<Sent>, L::Halt> {
         let (lab, mut leaps, mut all) = (self.lab, self.leaps(), Vec::<Sent>::new());
-        let waits_for_a_hold = scene.fault() == Some(Fault::Stall) && scene.aim.is_some();
+        let waits_for_a_hold = scene.fault() == Some(Fault::Stall) && scene.point.is_some();
         if scene.requests.iter().any(|it| it.overtakes) {
             lab.mute(None);
         }
@@ -153,7 +153,7 @@ impl<L: Lab> Player<'_, L> {
         Ok(all)
     }
 
-    /// Makes the `leaps` that are left, and does to the aim what is still to be done.
+    /// Makes the `leaps` that are left, and does to the injection point what is still to be done.
     pub(super) async fn await_jobs(
         &self,
         scene: &Scene,
@@ -166,7 +166,7 @@ impl<L: Lab> Player<'_, L> {
         let (lab, is_urgent) =
             (self.lab, scene.fault() == Some(Fault::Overlap) || scene.variation == Variation::Frozen);
         let is_long = scene.fault() == Some(Fault::Stall) && scene.requests.len() == 1;
-        let (mut is_open, mut leaps_to_hold) = (scene.aim.is_some(), if is_long { STALL } else { 0 });
+        let (mut is_open, mut leaps_to_hold) = (scene.point.is_some(), if is_long { STALL } else { 0 });
         self.rest(is_urgent).await;
         loop {
             self.end_the_turns(scene).await;
@@ -192,14 +192,14 @@ impl<L: Lab> Player<'_, L> {
     pub(super) async fn let_a_day_pass(&self) -> Result<(), L::Halt> {
         self.pause_schedulers(false);
         leap(self.lab, A_DAY);
-        if self.setting.is_patient || self.rehearsal.has_jobs(self.step) {
+        if self.setting.waits_for_jobs || self.rehearsal.has_jobs(self.step) {
             let leaps = self.leaps().into_iter().chain([HOP; MANY_HOPS]).collect();
             self.await_jobs(&Scene::default(), leaps, &mut Observation::default()).await?;
         }
         Ok(())
     }
 
-    /// After the aim has been caught.
+    /// After the injection point has been caught.
     async fn let_go_on(&self, scene: &Scene, seen: &mut Observation) -> Result<(), L::Halt> {
         let lab = self.lab;
         let release = |seen: &mut Observation| {

@@ -46,7 +46,7 @@ impl<L: Lab> Player<'_, L> {
             let (wait, request) = (Duration::from_secs(*wait), scene.requests[0].copy(number));
             let is_last = number + 1 == waits_s.len();
             match scene.variation {
-                _ if scene.is_spared || wait.is_zero() => {}
+                _ if scene.is_control || wait.is_zero() => {}
                 Variation::Slow if is_last => self.pass_in_hops(wait).await,
                 _ => self.pass(wait).await,
             }

@@ -107,7 +107,7 @@ impl<'a, L: Lab> Player<'a, L> {
             let (_, walk) = sender.submit(request, sender.walk.clone()).await;
             // The visit's own user keeps the ids of the visit, so that the step stays the same request.
             self.second = if request.is_second { Some(walk) } else { self.second };
-            sleep(if self.rehearsal.parts[request.step].is_safe { PAUSE / 10 } else { PAUSE }).await;
+            sleep(if self.rehearsal.profiles[request.step].is_safe { PAUSE / 10 } else { PAUSE }).await;
         }
         Users { first: self.walk, second: self.second }
     }
@@ -116,10 +116,10 @@ impl<'a, L: Lab> Player<'a, L> {
         if let SceneKind::Strain(strain) = &scene.kind {
             return Box::pin(self.strain(scene, strain)).await;
         }
-        // The aims of a job count the statements of that page too, and have to be the same at every depth.
-        let loads_pages = scene.depth > Depth::Bare || self.setting.is_patient;
+        // The injection points of a job count the statements of that page too, and have to be the same at every depth.
+        let loads_pages = scene.depth > Depth::Bare || self.setting.waits_for_jobs;
         let player = Player { walk: self.walk.clone(), second: self.second.clone(), loads_pages, ..*self };
-        self.pause_schedulers(self.setting.is_patient);
+        self.pause_schedulers(self.setting.waits_for_jobs);
         player.play_for_its_state(scene).await
     }
 
@@ -128,7 +128,7 @@ impl<'a, L: Lab> Player<'a, L> {
         let mut walk = self.prepare(scene).await?;
         let (began, starts) = (Instant::now(), lab.starts());
         lab.with_trace(|trace| trace.take());
-        lab.set_trap(scene.aim.clone().map(|aim| (aim, scene.fault().unwrap_or(Fault::Hold))));
+        lab.set_trap(scene.point.clone().map(|point| (point, scene.fault().unwrap_or(Fault::Hold))));
         // To look at a step before its job, the job never begins.
         let has_no_jobs = scene.variation == Variation::Frozen && scene.is_a_reference();
         if has_no_jobs {
@@ -140,16 +140,16 @@ impl<'a, L: Lab> Player<'a, L> {
             if self.setting.starts_anew {
                 walk = self.start_anew(scene, &mut seen).await?;
             }
-            match self.setting.is_patient && !scene.is_a_race() {
+            match self.setting.waits_for_jobs && !scene.is_a_race() {
                 true => self.send_and_await_jobs(scene, &walk, &mut seen).await,
                 false => Ok(self.send_all(scene, &walk, &mut seen).await),
             }
         };
         let sent = rt::select! {
             sent = send => sent?,
-            never = self.attend_the_aim(scene) => never,
+            never = self.attend_the_point(scene) => never,
         };
-        if self.setting.is_patient && scene.is_a_race() {
+        if self.setting.waits_for_jobs && scene.is_a_race() {
             self.await_jobs(scene, self.leaps(), &mut seen).await?;
         }
         self.keep_the_events(&mut seen);
@@ -159,7 +159,7 @@ impl<'a, L: Lab> Player<'a, L> {
         }
         let mut walks;
         (seen.answers, walks) = sent.into_iter().unzip::<_, _, _, Vec<Walk>>();
-        let mut has_restarted = self.come_back(scene).await? || self.setting.is_patient;
+        let mut has_restarted = self.come_back(scene).await? || self.setting.waits_for_jobs;
         self.retry(scene, &mut walks, &mut seen).await;
         if scene.depth == Depth::Aged {
             if scene.variation != Variation::NoRestart {
@@ -246,13 +246,15 @@ impl<'a, L: Lab> Player<'a, L> {
 
     /// Any page shows the messages that wait for the user.
     async fn load_the_next_page(&self, step: usize, walk: &mut Walk) -> Answer {
-        let (parts, steps) = (&self.rehearsal.parts, self.lab.steps());
-        let is_a_page = |it: &usize| parts[*it].is_safe && !parts[*it].redirects() && *it != step;
+        let (profiles, steps) = (&self.rehearsal.profiles, self.lab.steps());
+        let is_a_page = |it: &usize| profiles[*it].is_safe && !profiles[*it].redirects() && *it != step;
         let pages = self
             .rehearsal
             .reads()
-            .filter(|it| parts[step].leads_to_a_page && walk.values_for(&steps[*it]).is_some());
-        match pages.filter(is_a_page).min_by_key(|it| (parts[*it].may_write(), *it < step, it.abs_diff(step)))
+            .filter(|it| profiles[step].leads_to_a_page && walk.values_for(&steps[*it]).is_some());
+        match pages
+            .filter(is_a_page)
+            .min_by_key(|it| (profiles[*it].may_write(), *it < step, it.abs_diff(step)))
         {
             Some(next) => ask(self.lab, &Request { is_unhurried: true, ..self.request(next) }, walk).await,
             None => Answer::default(),
@@ -267,7 +269,9 @@ impl<'a, L: Lab> Player<'a, L> {
         for _ in 0..=10 {
             let first = self.lab.with_trace(|trace| trace.events.len());
             sleep(QUIET).await;
-            if !self.lab.with_trace(|trace| trace.events[first..].iter().any(|it| self.rehearsal.is_news(it)))
+            if !self
+                .lab
+                .with_trace(|trace| trace.events[first..].iter().any(|it| self.rehearsal.is_foreground(it)))
             {
                 return;
             }
@@ -334,9 +338,9 @@ impl<'a, L: Lab> Player<'a, L> {
     }
 
     /// Never returns.
-    async fn attend_the_aim<T>(&self, scene: &Scene) -> T {
+    async fn attend_the_point<T>(&self, scene: &Scene) -> T {
         let lab = self.lab;
-        if scene.variation == Variation::Slow && scene.aim.is_none() {
+        if scene.variation == Variation::Slow && scene.point.is_none() {
             // The pauses grow, so that some leap falls into each stretch of the request, however long that takes.
             for leap in 0..LEAPS {
                 sleep(FIRST_LEAP.mul_f64(1.22_f64.powi(leap))).await;
@@ -408,7 +412,7 @@ impl<'a, L: Lab> Player<'a, L> {
     async fn reload_forms(&self, step: usize, walk: &mut Walk) {
         // A link that redirects is a command.
         for form in
-            self.rehearsal.forms_of(step).into_iter().filter(|it| !self.rehearsal.parts[*it].redirects())
+            self.rehearsal.forms_of(step).into_iter().filter(|it| !self.rehearsal.profiles[*it].redirects())
         {
             self.lab.send(&self.request(form), walk).await;
         }

@@ -16,7 +16,7 @@ use std::time::Duration;
 const TIME_OF_FAIR_LOCKS: Duration = Duration::from_secs(3);
 
 impl<L: Lab> Player<'_, L> {
-    /// The first is held until the second has ended, or waits too. Without an aim they are sent together.
+    /// The first is held until the second has ended, or waits too. Without an injection point they are sent together.
     pub(super) async fn race(
         &self,
         [first, second]: [&Request; 2],
@@ -30,7 +30,7 @@ impl<L: Lab> Player<'_, L> {
             sent
         };
         let rival = async {
-            until(|| scene.aim.is_none() || has_ended.get() || self.lab.caught().is_some()).await;
+            until(|| scene.point.is_none() || has_ended.get() || self.lab.caught().is_some()).await;
             self.submit_during_a_hold(second, self.sender_of(second).walk, (scene, Duration::ZERO), seen)
                 .await
         };
@@ -91,7 +91,7 @@ impl<L: Lab> Player<'_, L> {
             trace.events[place + 1..].iter().any(|event| {
                 (event.act, event.actor) == (Act::Send, held.actor)
                     && event.connection != held.connection
-                    && self.rehearsal.is_news(event)
+                    && self.rehearsal.is_foreground(event)
                     && self.rehearsal.protocol_of(&event.peer).is_some()
                     && trace.awaits_a_reply(event.connection)
             })

@@ -38,7 +38,7 @@ impl<L: Lab> Player<'_, L> {
     /// Whether the application no longer knows the user, as far as a read can tell.
     pub(super) async fn is_probe_refused(&self, walk: &Walk) -> bool {
         let Some(known) =
-            self.rehearsal.credentials.as_ref().filter(|it| self.rehearsal.parts[it.probe].shows)
+            self.rehearsal.credentials.as_ref().filter(|it| self.rehearsal.profiles[it.probe].shows)
         else {
             return false;
         };
@@ -83,7 +83,7 @@ impl<L: Lab> Player<'_, L> {
 
     /// Each distinct read, the nearest first. One that needs a new id is sent for each request that has got one.
     async fn read(&self, scene: &Scene, mut walks: Vec<Walk>, has_restarted: bool, seen: &mut Observation) {
-        let (parts, steps) = (&self.rehearsal.parts, self.lab.steps());
+        let (profiles, steps) = (&self.rehearsal.profiles, self.lab.steps());
         // Only the probe may tell that the user is logged out, and it is not sent while it is on trial.
         if has_restarted && self.rehearsal.credentials.as_ref().is_some_and(|it| it.probe == self.step) {
             self.log_in(&mut walks[0]).await;
@@ -94,7 +94,7 @@ impl<L: Lab> Player<'_, L> {
             self.load_the_next_page(step, walk).await;
         }
         // So may a page that writes, which is why it is loaded only once.
-        if let [own, next, ..] = &parts[self.step..]
+        if let [own, next, ..] = &profiles[self.step..]
             && own.leads_to_a_page
             && next.is_safe
             && !next.redirects()
@@ -120,15 +120,16 @@ impl<L: Lab> Player<'_, L> {
         // A read that redirects or sets a cookie may log out. One that differs only in its headers is rarely news.
         reads.sort_by_cached_key(|it| {
             (
-                parts[*it].redirects(),
-                parts[*it].is_safe && !paths.insert(&parts[*it].path),
-                parts[*it].sets_a_cookie,
+                profiles[*it].redirects(),
+                profiles[*it].is_safe && !paths.insert(&profiles[*it].path),
+                profiles[*it].sets_a_cookie,
             )
         });
-        let (writing, plain): (Vec<usize>, Vec<usize>) = reads.iter().partition(|it| parts[**it].may_write());
+        let (writing, plain): (Vec<usize>, Vec<usize>) =
+            reads.iter().partition(|it| profiles[**it].may_write());
         if scene.variation == Variation::OtherRandomness {
             let harmless = Vec::from_iter(
-                plain.iter().copied().filter(|it| !parts[*it].redirects() && !parts[*it].sets_a_cookie),
+                plain.iter().copied().filter(|it| !profiles[*it].redirects() && !profiles[*it].sets_a_cookie),
             );
             self.read_each(&harmless, &mut walks, &reading, &mut Observation::default()).await;
         }

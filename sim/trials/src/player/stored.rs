@@ -63,7 +63,7 @@ impl<L: Lab> Player<'_, L> {
     fn add_files(&self, state: &mut State) {
         let rehearsal = self.rehearsal;
         let changed =
-            rehearsal.parts.iter().flat_map(|it| rehearsal.data_changes(it)).map(|(asset, _)| asset);
+            rehearsal.profiles.iter().flat_map(|it| rehearsal.data_changes(it)).map(|(asset, _)| asset);
         let changed = BTreeSet::from_iter(changed.filter(|it| matches!(it, Asset::File(..))));
         for machine in BTreeSet::from_iter(changed.iter().map(|it| it.machine())) {
             let own = Vec::from_iter(changed.iter().filter(|it| it.machine() == machine).take(MOST_CONTENTS));
@@ -77,7 +77,7 @@ impl<L: Lab> Player<'_, L> {
                 let name = without_numbers(&path);
                 // The short parts of a path spread files by their hashes.
                 names.insert(
-                    json!(Vec::from_iter(name.split('/').filter(|part| part.len() > 2)).join("/"))
+                    json!(Vec::from_iter(name.split('/').filter(|segment| segment.len() > 2)).join("/"))
                         .to_string(),
                 );
                 if let Some((length, hash)) = content {

@@ -77,13 +77,14 @@ impl<L: Lab> Player<'_, L> {
 
     /// The reads that have to be served beside the request of a scene, or after it. Those that need a slow server may wait.
     fn bystanders(&self, scene: &Scene, walk: &Walk) -> Vec<usize> {
-        let (parts, step) = (&self.rehearsal.parts, scene.requests[0].step);
-        let calls = &parts[step].own;
+        let (profiles, step) = (&self.rehearsal.profiles, scene.requests[0].step);
+        let calls = &profiles[step].own;
         let is_slow = matches!(scene.fault(), Some(Fault::Silence | Fault::Absence | Fault::Delay));
-        let aim = scene.aim.as_ref().filter(|_| is_slow);
-        let slow_call = aim.and_then(|aim| (0..calls.len()).find(|place| aim.is_last_of(&calls[..=*place])));
+        let point = scene.point.as_ref().filter(|_| is_slow);
+        let slow_call =
+            point.and_then(|point| (0..calls.len()).find(|place| point.is_last_of(&calls[..=*place])));
         let needs_it = |read: usize| {
-            slow_call.is_some_and(|place| parts[read].own.iter().any(|own| own.peer == calls[place].peer))
+            slow_call.is_some_and(|place| profiles[read].own.iter().any(|own| own.peer == calls[place].peer))
         };
         self.rehearsal
             .bystanders(step, |read| !needs_it(read) && walk.values_for(&self.lab.steps()[read]).is_some())
@@ -106,10 +107,10 @@ impl<L: Lab> Player<'_, L> {
         self.start(Depth::Shown).await.map(drop)
     }
 
-    /// The aim counts from here.
+    /// The injection point counts from here.
     fn arm(&self, scene: &Scene) {
         self.lab.with_trace(|trace| trace.take());
-        self.lab.set_trap(scene.aim.clone().zip(scene.fault()).filter(|_| !scene.is_spared));
+        self.lab.set_trap(scene.point.clone().zip(scene.fault()).filter(|_| !scene.is_control));
     }
 
     pub(super) fn keep_the_events(&self, seen: &mut Observation) {
@@ -122,7 +123,7 @@ impl<L: Lab> Player<'_, L> {
 
     /// Without its fault, the copies come one after the other.
     async fn send_a_crowd(&self, scene: &Scene, walks: &[Walk], seen: &mut Observation) {
-        if scene.is_spared {
+        if scene.is_control {
             for (number, walk) in walks.iter().enumerate() {
                 seen.service.copies.push(self.send_a_copy(scene, number, walk).await);
             }
@@ -162,7 +163,7 @@ impl<L: Lab> Player<'_, L> {
             if number == 0 {
                 self.keep_the_events(seen);
             }
-            seen.service.hits += usize::from(!scene.is_spared && lab.caught().is_some());
+            seen.service.hits += usize::from(!scene.is_control && lab.caught().is_some());
             lab.release();
             sleep(BREATH).await;
             let is_stuck = answer.has_timed_out;
@@ -194,16 +195,16 @@ impl<L: Lab> Player<'_, L> {
         // Inside a transaction, the copies may wait for a row instead, each with a connection.
         let holds = self.rehearsal.is_aimed_into_a_transaction(scene);
         let progress = || match holds {
-            true => {
-                lab.with_trace(|trace| trace.events.iter().filter(|it| self.rehearsal.is_news(it)).count())
-            }
+            true => lab.with_trace(|trace| {
+                trace.events.iter().filter(|it| self.rehearsal.is_foreground(it)).count()
+            }),
             false => lab.attempts().len(),
         };
         let bystanders = async {
             while sent.get() < scene.copies() {
                 let before = progress();
                 sent.set(sent.get() + 1);
-                if timeout(QUIET, until(|| scene.is_spared || progress() > before)).await.is_err() {
+                if timeout(QUIET, until(|| scene.is_control || progress() > before)).await.is_err() {
                     break;
                 }
             }
@@ -214,7 +215,7 @@ impl<L: Lab> Player<'_, L> {
         (copies, (seen.released_ns, hits, others)) =
             join(join_all((0..scene.copies()).map(copy)), bystanders).await;
         let copies = Vec::from_iter(copies.into_iter().flatten());
-        if scene.copies() == 1 && (scene.is_spared || !copies[0].is_success) {
+        if scene.copies() == 1 && (scene.is_control || !copies[0].is_success) {
             sleep(AFTERMATH).await;
         }
         self.keep_the_events(seen);
@@ -276,7 +277,9 @@ impl<L: Lab> Player<'_, L> {
             seen.service.copies.push(ask(self.lab, request, &mut walk.clone()).await);
             self.keep_the_events(seen);
             let mut counts = BTreeMap::new();
-            for event in seen.events.iter().filter(|it| it.act == Act::Send && self.rehearsal.is_news(it)) {
+            for event in
+                seen.events.iter().filter(|it| it.act == Act::Send && self.rehearsal.is_foreground(it))
+            {
                 *counts.entry(event.shape().to_owned()).or_default() +=
                     usize::from(event.statement.does_work);
             }
@@ -284,7 +287,7 @@ impl<L: Lab> Player<'_, L> {
         }
     }
 
-    /// The request is held at its aim while its machine is asked to end, or while another instance starts.
+    /// The request is held at its injection point while its machine is asked to end, or while another instance starts.
     pub(super) async fn send_during_a_deploy(&self, scene: &Scene, seen: &mut Observation) -> Sent {
         let (lab, newcomer) =
             (self.lab, self.rehearsal.newcomer().filter(|_| scene.fault() == Some(Fault::Start)));
@@ -292,11 +295,11 @@ impl<L: Lab> Player<'_, L> {
             lab.set_trap(None);
             lab.stop_one(newcomer).await;
             lab.with_trace(|trace| trace.take());
-            lab.set_trap(scene.aim.clone().zip(scene.fault()));
+            lab.set_trap(scene.point.clone().zip(scene.fault()));
         }
         let has_started = Cell::new(false);
         let deploy = async |actor: usize| match newcomer {
-            _ if scene.is_spared => {}
+            _ if scene.is_control => {}
             // Whoever cannot start is noticed when the scene starts what is down.
             Some(_) => has_started.set(lab.start(true).await.is_ok()),
             None => lab.stop_one(actor).await,

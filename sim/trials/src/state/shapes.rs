@@ -95,7 +95,7 @@ fn steady_time(seconds: f64, now_s: f64) -> String {
 
 /// As `INV-20220416-00001` is: words and numbers, of which the last is short.
 fn is_a_serial_number(word: &str) -> bool {
-    let is_a_number = |part: &str| part.bytes().all(|it| it.is_ascii_digit());
+    let is_a_number = |profile: &str| profile.bytes().all(|it| it.is_ascii_digit());
     word.rsplit_once(['-', '_']).is_some_and(|(head, last)| {
         (1..=LONGEST_COUNT).contains(&last.len())
             && is_a_number(last)

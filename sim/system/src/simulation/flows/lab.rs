@@ -17,7 +17,8 @@ use seedstorm::plan::WorldKnobs;
 use seedstorm::stage::Memo;
 use seedstorm_protocols::trace::{Event, Trace};
 use seedstorm_trials::{
-    Aim, Asset, Call, Dumped, Fault, Lab, Request, Sample, Stack, Stocks, Whereabouts, fingerprint,
+    Asset, Call, Dumped, Fault, InjectionPoint, Lab, Request, Sample, Stack, Stocks, StoreLocations,
+    fingerprint,
 };
 use seedstorm_workloads::flows::{Reply, Step, Walk};
 use seedstorm_workloads::journal::{self, Journal};
@@ -197,7 +198,7 @@ impl Lab for SimulatedLab<'_> {
         look(&mut self.context.shared.wiretap.lock().trace)
     }
 
-    fn set_trap(&self, trap: Option<(Aim, Fault)>) {
+    fn set_trap(&self, trap: Option<(InjectionPoint, Fault)>) {
         let tap = &mut *self.context.shared.wiretap.lock();
         tap.set_trap(trap);
         // A scene sets its trap when its events begin.
@@ -404,7 +405,7 @@ impl Lab for SimulatedLab<'_> {
         self.has_the_magic_of_sqlite(machine, path).await
     }
 
-    async fn open(&self, stores: &Whereabouts) -> bool {
+    async fn open(&self, stores: &StoreLocations) -> bool {
         self.open_stores(stores).await
     }
 

@@ -18,7 +18,7 @@ use seedstorm::plan::model::Action;
 use seedstorm::plan::shortcuts::AIMS;
 use seedstorm_template::secrets::Secrets;
 use seedstorm_trials::{
-    Aims, Lab, Mistake, PAUSE, Rehearsal, Remarks, Role, Setting, Source, TrialSpec, go_on, pause_after,
+    Lab, Mistake, PAUSE, Points, Rehearsal, Remarks, Role, Setting, Source, TrialSpec, go_on, pause_after,
 };
 use seedstorm_workloads::Workload;
 use seedstorm_workloads::flows::Walk;
@@ -265,14 +265,14 @@ impl SimulatedLab<'_> {
             (false, true) => Role::Rerun,
             (false, false) => Role::Verdict,
         };
-        let aims = match stage.plan().knobs.get(AIMS.name) {
-            _ if is_thorough => Aims::Thorough,
+        let points = match stage.plan().knobs.get(AIMS.name) {
+            _ if is_thorough => Points::Thorough,
             Some(value) => CHOICES_OF_AIMS[*value as usize - 1],
-            None => Aims::All,
+            None => Points::All,
         };
         let spares_replies =
             kind != TrialKind::LostReply && !self.context.system.faults.allows_trial(TrialKind::LostReply);
-        TrialSpec { kind, other, at, aims, role, spares_replies }
+        TrialSpec { kind, other, at, points, role, spares_replies }
     }
 
     /// Each step that may be tried has its time in the plan, so that the runs of all trials share their beginnings.

@@ -7,7 +7,7 @@ use rt::time::timeout;
 use seedstorm_protocols::sqlite;
 use seedstorm_protocols::stores::{Contents, Dial, Socket, Store, StoreError, Table, passwords_in};
 use seedstorm_protocols::trace::{Account, Listener};
-use seedstorm_trials::{Asset, Dumped, Lab, Whereabouts};
+use seedstorm_trials::{Asset, Dumped, Lab, StoreLocations};
 use std::collections::BTreeSet;
 use std::net::{IpAddr, Ipv4Addr};
 use std::path::Path;
@@ -20,7 +20,7 @@ const BURNT_IDS: u32 = 37;
 /// Those that were asked for, and those that could be opened.
 #[derive(Default)]
 pub(super) struct Stores {
-    pub(super) known: Whereabouts,
+    pub(super) known: StoreLocations,
     /// Each has the password that works, and a connection unless its last use has failed.
     servers: Vec<(Account, Option<Store>)>,
     sqlite: Vec<(usize, String)>,
@@ -89,7 +89,7 @@ impl SimulatedLab<'_> {
         result
     }
 
-    pub(super) async fn open_stores(&self, wanted: &Whereabouts) -> bool {
+    pub(super) async fn open_stores(&self, wanted: &StoreLocations) -> bool {
         let mut stores = self.stores.take();
         for account in wanted.accounts.iter().filter(|it| !stores.known.accounts.contains(it)) {
             let (mut server, passwords) = ((account.clone(), None), self.passwords(account));

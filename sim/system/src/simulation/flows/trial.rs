@@ -95,7 +95,7 @@ impl SimulatedLab<'_> {
         format!("the step is unchecked, since {why}")
     }
 
-    /// What a trial has covered. If it has ended as unchecked, its last aim was not judged.
+    /// What a trial has covered. If it has ended as unchecked, its last injection point was not judged.
     fn count(&self, trial: &Trial<'_, Self>, spec: &TrialSpec, is_unchecked: bool) {
         let context = self.context;
         let (masks, omissions) = trial.limits();
@@ -107,8 +107,8 @@ impl SimulatedLab<'_> {
             .lock()
             .trial
             .iter_mut()
-            .for_each(|it| it.aims = [judged as u64, trial.aims() as u64]);
-        context.shared.tally.lock().noise = (judged > 0 && judged == trial.aims()).then(|| trial.noise());
+            .for_each(|it| it.aims = [judged as u64, trial.points() as u64]);
+        context.shared.tally.lock().noise = (judged > 0 && judged == trial.points()).then(|| trial.noise());
         context.shared.tally.lock().masks.extend(masks);
         trial.events().for_each(|it| *context.shared.tally.lock().points.entry(it).or_default() += 1);
         omissions.into_iter().for_each(|clause| context.omit(clause));
@@ -127,7 +127,7 @@ impl SimulatedLab<'_> {
     /// Only the first trials of a step share their reference runs.
     fn mark_the_setting(&self, setting: &Setting, before: &[usize]) {
         let plan = self.context.stage.plan();
-        let manner = (setting.is_patient.then_some(&setting.paused_schedulers), setting.starts_anew);
+        let manner = (setting.waits_for_jobs.then_some(&setting.paused_schedulers), setting.starts_anew);
         match plan.has(&AIMS) {
             true => self.mark_the_moment(&(
                 before,

@@ -1,16 +1,16 @@
 //! The statements of a request at which a fault is aimed.
 
-use super::Aimed;
+use super::PlannedScene;
 use crate::jobs::is_a_worker;
 use crate::judge::{Asked, Judge, Seen};
 use crate::player::is_promised;
 use crate::rehearsal::Rehearsal;
-use crate::scene::{Aim, Fault, Order, Scene};
+use crate::scene::{Fault, InjectionPoint, Order, Scene};
 use crate::spec::TrialSpec;
 use seedstorm_protocols::trace::{Act, Event};
 
 /// Of one request, in a first trial and in a thorough one.
-const MOST_AIMS: [usize; 2] = [12, 60];
+const MOST_POINTS: [usize; 2] = [12, 60];
 
 /// Where a statement stands in its transaction.
 #[derive(Clone, Copy)]
@@ -26,9 +26,9 @@ pub(super) struct Standing {
 }
 
 impl<'a> Judge<'a> {
-    /// How many of so many aims or values a trial takes.
+    /// How many of so many injection points or values a trial takes.
     pub(super) fn most(&mut self, spec: &TrialSpec, count: usize) -> usize {
-        let most = MOST_AIMS[usize::from(spec.is_thorough())];
+        let most = MOST_POINTS[usize::from(spec.is_thorough())];
         if count > most {
             self.memory
                 .omissions
@@ -43,7 +43,7 @@ impl<'a> Judge<'a> {
         spec: &TrialSpec,
         (requests, fault): (Order, Fault),
         wanted: fn(Standing) -> bool,
-    ) -> Asked<Vec<Aimed>> {
+    ) -> Asked<Vec<PlannedScene>> {
         let (rehearsal, step) = (self.rehearsal(), requests[0].step);
         let seen = self.reference(&requests[..1], self.memory.depth)?;
         let events = &seen.events;
@@ -79,18 +79,18 @@ impl<'a> Judge<'a> {
         let most = self.most(spec, places.len());
         let spread = (0..most).map(|it| places[it * (places.len() - 1) / (most - 1).max(1)]);
         let mut chosen = Vec::from_iter(spread);
-        // Of SQLite's many aims, only a lock lies between two transactions.
+        // Of SQLite's many injection points, only a lock lies between two transactions.
         let is_needed =
             |it: &usize| events[*it].act == Act::Lock || likely.len() < places.len() && likely.contains(it);
         chosen.extend(Vec::from_iter(
             places.iter().filter(|it| is_needed(it) && !chosen.contains(it)).take(most),
         ));
         let aimed = |place: usize| {
-            let aim = Aim::at(events, place);
-            let at = format!("{}: {}", rehearsal.name(step), aim.words());
-            Aimed {
+            let point = InjectionPoint::at(events, place);
+            let at = format!("{}: {}", rehearsal.name(step), point.words());
+            PlannedScene {
                 at,
-                scene: Scene::new(requests.clone(), fault, Some(aim)),
+                scene: Scene::new(requests.clone(), fault, Some(point)),
                 is_likely: likely.contains(&place),
             }
         };
@@ -125,7 +125,7 @@ impl<'a> Judge<'a> {
                 && ![Act::Receive, Act::Callback].contains(&it.act)
                 && (it.at_ns <= seen.answers[0].at_ns
                     || promises_later
-                        && rehearsal.is_news(it)
+                        && rehearsal.is_foreground(it)
                         && (it.at_ns < first_callback_ns || is_named(it)))
         }
     }
@@ -136,7 +136,7 @@ impl<'a> Judge<'a> {
         spec: &TrialSpec,
         fault: Fault,
         wanted: fn(Standing) -> bool,
-    ) -> Asked<Vec<Aimed>> {
+    ) -> Asked<Vec<PlannedScene>> {
         self.aimed(spec, (vec![self.setting.step.into()], fault), wanted)
     }
 }
@@ -167,7 +167,7 @@ impl Rehearsal {
     }
 }
 
-/// Only the trials of jobs ask whether the sender of a callback repeats it, so a request's aims end there.
+/// Only the trials of jobs ask whether the sender of a callback repeats it, so a request's injection points end there.
 fn first_callback_ns(events: &[Event]) -> u64 {
     events.iter().find(|it| it.act == Act::Callback).map_or(u64::MAX, |it| it.at_ns)
 }
