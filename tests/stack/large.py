@@ -86,5 +86,6 @@ def mailpit() -> Image:
 
 def nginx() -> Image:
     entries = [*accounts("www-data", 33, "/tmp"), *map(Entry, ("data", "var/lib/nginx", "var/log/nginx"))]
-    config: dict[str, object] = {"Env": [f"PATH={PATH}"], "Cmd": ["nginx", "-g", "daemon off;"], "StopSignal": "SIGQUIT"}
+    command = ["nginx", "-g", "daemon off;"]
+    config: dict[str, object] = {"Env": [f"PATH={PATH}"], "Cmd": command, "StopSignal": "SIGQUIT"}
     return Image(system(["nginx"], entries), config)
