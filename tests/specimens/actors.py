@@ -37,10 +37,12 @@ CORNERS = {
     "counted sleeps": ("serializability", ["interruptions", "durability"]),
     "seeded twice": ("serializability", ["interruptions", "durability"]),
     "paused janitor": ("atomicity", ["races", "durability", "reset_connections"]),
+    "telling janitor": ("atomicity", ["races", "durability", "reset_connections"]),
     "lost session": ("lost-write", ["races", "interruptions"]),
 }
 # Their visits also set these keys, which makes them long.
-LONG = ("paused janitor", "lost session")
+JANITORS = ("paused janitor", "telling janitor")
+LONG = (*JANITORS, "lost session")
 SWITCHES = "red green blue cyan pink gray gold".split()
 STARTS = ("seeded twice", "migrated twice")
 BUGS = JOBS | USERS | {plot: {checker} for plot, (checker, _) in CORNERS.items()}
@@ -64,7 +66,7 @@ def visit(plot: str, name: dict[str, str]) -> str:
 
     account, ticket = {"mail": "ann@example.test", "password": "open-sesame"}, 'headers.x-ticket = "${ticket}"'
     switches = "".join(f"[[flow.step]]\npath = '/{key}'\nbody = '{{}}'\n" for key in SWITCHES)
-    if plot == "paused janitor":
+    if plot in JANITORS:
         return "[[flow]]\n" + switches + step("order", {}) + step("overview")
     if plot == "lost session":
         steps = [step("log_in", account, more='extract.ticket = "/ticket"'), step("rename", {}, more=ticket), switches]
@@ -95,7 +97,7 @@ def system(plot: str) -> str:
     text += machine("api", "ready.tcp = 8080" + "\ncount = 2" * (plot in STARTS))
     if plot in ("two schedulers", "counted sleeps"):
         text += machine("scheduler", 'count = 2\nready.log = "started"')
-    elif plot == "paused janitor":
+    elif plot in JANITORS:
         text += machine("scheduler", 'ready.log = "started"') + machine("worker", 'ready.log = "started"')
     elif plot == "lost session":
         text += f'[[machine]]\nname = "cache"\ncommand = "exec {CACHE}"\nready.tcp = 6379\n'

@@ -220,6 +220,8 @@ pub struct Scene {
     /// It is the control of another scene: all is the same, but for the fault.
     pub(crate) is_control: bool,
     pub(crate) variation: Variation,
+    /// The schedulers that the trial pauses run from the fault on. They always do at [`Depth::Aged`].
+    pub(crate) runs_schedulers: bool,
     /// The places of the requests that are then sent again.
     pub(crate) retries: Vec<usize>,
     /// A retry has failed whatever its status says, so the user reloads its form and tries again.

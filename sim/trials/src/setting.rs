@@ -34,8 +34,7 @@ pub struct Setting {
     /// Every scene begins with a first start, on empty disks.
     #[serde(default)]
     pub starts_anew: bool,
-    /// Machines that only run by the clock, and stand still while a scene waits for its jobs. Where it asks whether
-    /// damage lasts, they run from the fault on.
+    /// Machines that only run by the clock, and stand still while a scene waits for its jobs, unless the scene says otherwise.
     #[serde(default)]
     pub paused_schedulers: BTreeSet<usize>,
     /// What has been done for the trial before that.

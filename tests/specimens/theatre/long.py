@@ -37,16 +37,16 @@ def work() -> None:
 
 
 def tick() -> None:
-    """It sends the same statement as a job does. Its janitor needs two ticks to queue a lost job again."""
+    """It sends the same statement as a job does. Its janitor needs two ticks to deal with a lost job."""
     time.sleep(1800)
     edit("checked", "yes")
     if not BUG and document().get("state") == "pending" and redis("INCR", "overdue") > 1:
-        edit("state", "pending", "with a job")
+        edit(*(["error", "timed out"] if PLOT == "telling janitor" else ["state", "pending", "with a job"]))
 
 
 def log_in(_: Body) -> tuple[int, Body]:
     ticket = secrets.token_hex(16)
-    redis("HSET", f"session:{ticket}", "views", 0, host=SESSIONS)
+    redis("HSET", f"session:{ticket}", "user", "ann", host=SESSIONS)
     redis("SET", "newest", "ann", host=SESSIONS)
     return 200, {"ticket": ticket}
 
@@ -69,18 +69,17 @@ def order_at_once(_: Body) -> tuple[int, Body]:
     return 200, {}
 
 
-def show_the_session(body: Body) -> tuple[int, Body]:
-    redis("HINCRBY", body["session"], "views", 1, host=SESSIONS)
+def show(body: Body) -> tuple[int, Body]:
     state = redis("GET", "state", host=SESSIONS if BUG else "db")
     return 200, {"state": state, "draft": redis("HGET", body["session"], "draft", host=SESSIONS)}
 
 
 if sys.argv[1] == "api":
     routes = {f"POST {key}": setter(key) for key in SPEC["switches"]}
-    if PLOT == "paused janitor":
+    if PLOT.endswith("janitor"):
         routes |= {"POST order": order_a_job, "GET overview": lambda _: (200, document())}
     else:
-        guarded: dict[str, Handler] = {"POST rename": draft, "POST order": order_at_once, "GET overview": show_the_session}
+        guarded: dict[str, Handler] = {"POST rename": draft, "POST order": order_at_once, "GET overview": show}
         routes |= {route: with_a_session(handler) for route, handler in guarded.items()} | {"POST log_in": log_in}
     serve(routes)
 print("started", flush=True)

@@ -240,6 +240,7 @@ fn any_function_may_write_whatever_it_is_called() {
         assert!(statement(sql).calls_a_function, "{sql}");
     }
     assert!(!statement("SELECT a FROM t WHERE a IN (1) AND (b OR c)").calls_a_function);
+    assert!(statement("SELECT query_to_xml('SELECT 1 FROM t', true, true, '')").reads.contains(&"?".into()));
 }
 
 fn statement(sql: &str) -> Statement {

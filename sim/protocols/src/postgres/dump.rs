@@ -18,11 +18,11 @@ const TABLES: &str = "SELECT CASE nspname WHEN 'public' THEN '' ELSE nspname || 
     ORDER BY c.oid";
 const SEQUENCES: &str = "SELECT oid FROM pg_class WHERE NOT pg_is_in_recovery() AND relpersistence <> 't' \
     AND CASE relkind WHEN 'S' THEN has_sequence_privilege(oid, 'USAGE, UPDATE') END";
-/// The server's own objects have lower ids. No query can call a trigger's function, and an immutable one of an extension
-/// in C only computes.
-const ROUTINES: &str = "SELECT 1 FROM pg_proc p JOIN pg_language l ON l.oid = prolang \
-    WHERE p.oid >= 16384 AND prorettype <> 'trigger'::regtype AND NOT (lanname = 'c' AND provolatile = 'i') \
-    UNION SELECT 1 FROM pg_class WHERE oid >= 16384 AND relkind IN ('v', 'm', 'f')";
+/// No query can call a trigger's function, and an immutable one of an extension in C only computes.
+const ROUTINES: &str = "SELECT 1 FROM pg_namespace n WHERE nspname NOT IN ('pg_catalog', 'information_schema') AND ( \
+    EXISTS (SELECT 1 FROM pg_class WHERE relnamespace = n.oid AND relkind IN ('v', 'm', 'f')) OR \
+    EXISTS (SELECT 1 FROM pg_proc JOIN pg_language l ON l.oid = prolang WHERE pronamespace = n.oid \
+    AND prorettype <> 'trigger'::regtype AND NOT (lanname = 'c' AND provolatile = 'i')))";
 /// Tables without statistics look large enough to the planner for a compiler and for more processes.
 const SETTINGS: &str = "SELECT set_config(name, '0', false) FROM pg_settings WHERE name IN ('jit', 'max_parallel_workers_per_gather')";
 

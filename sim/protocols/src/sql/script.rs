@@ -79,8 +79,20 @@ fn command(tokens: &[Token<'_>], dialect: Dialect) -> Option<Command> {
         let is_a_call =
             |pair: &[Token<'_>]| pair[1] == Sign("(") && pair[0].name().is_some() && !pair[0].is(&KEYWORDS);
         command.calls_a_function = command.writes.is_empty() && tokens.windows(2).any(is_a_call);
+        if tokens
+            .windows(2)
+            .any(|pair| is_a_call(pair) && pair[0].name().is_some_and(|name| runs_a_query(&name)))
+        {
+            command.reads.push(UNKNOWN.into());
+        }
     }
     Some(command)
+}
+
+/// These functions of PostgreSQL take a query or the name of a table as a value.
+fn runs_a_query(function: &str) -> bool {
+    let name = function.to_ascii_lowercase();
+    name.contains("_to_xml") || ["ts_stat", "ts_rewrite"].contains(&&*name)
 }
 
 fn control(tokens: &[Token<'_>], dialect: Dialect) -> Option<Control> {

@@ -9,16 +9,11 @@ use crate::scene::Request;
 use seedstorm_load::walk::Walk;
 use std::collections::BTreeSet;
 
-/// At the end of the visit, with what its user has there. Only keys that a page changes are tried.
+/// At the end of the visit, with what its user has there.
 pub(super) async fn find(lab: &impl Lab, rehearsal: &Rehearsal, walk: &Walk) -> BTreeSet<Asset> {
     let mut sessions = BTreeSet::new();
     let Some(credentials) = &rehearsal.credentials else { return sessions };
-    let pages = rehearsal.profiles.iter().filter(|profile| profile.is_safe);
-    let changed =
-        BTreeSet::from_iter(pages.flat_map(|page| rehearsal.data_changes(page)).map(|(asset, _)| asset));
-    for keys in
-        (&rehearsal.sessions() & &changed).into_iter().filter(|asset| matches!(asset, Asset::Keys(..)))
-    {
+    for keys in rehearsal.sessions().into_iter().filter(|asset| matches!(asset, Asset::Keys(..))) {
         let experiment = hold_sessions(lab, rehearsal, credentials, keys, walk.clone());
         if lab.fork(Box::pin(experiment)).await == Ok(Some(true)) {
             sessions.insert(keys.clone());

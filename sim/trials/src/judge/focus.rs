@@ -37,7 +37,8 @@ impl<'a> Judge<'a> {
     pub(super) fn in_focus(&self, scene: &Scene) -> Scene {
         let has_reads = scene.depth > Depth::Stored && scene.strain().is_none();
         let only_reads = if has_reads { self.memory.only_reads.clone() } else { Vec::new() };
-        Scene { only_reads, ..scene.clone() }
+        let runs_schedulers = scene.runs_schedulers || self.memory.runs_schedulers;
+        Scene { only_reads, runs_schedulers, ..scene.clone() }
     }
 
     /// The answer to a `question` about the scene that was `seen`, if a few reads are enough to make it a failure.

@@ -6,6 +6,7 @@ use super::{Alarm, Asked, Damage, Flaw, Judge, Seen, Stop, is_shown, is_stored, 
 use crate::lab::Asset;
 use crate::rehearsal::{Touch, bare};
 use crate::scene::{Depth, Fault, Order, Request, Scene, Variation};
+use crate::spec::Role;
 use crate::state::{Change, Source, is_empty_value};
 use seedstorm_protocols::pattern::{MASK, has_digit, replace_words};
 use seedstorm_protocols::trace::{Act, Event};
@@ -98,6 +99,13 @@ impl<'a> Judge<'a> {
         }
         let orders = self.orders_of_jobs(&scene, seen)?;
         let mut damage = self.damage(seen, (&orders, Depth::Shown), &is_shown)?;
+        if !damage.changes.is_empty()
+            && let Some(mut judge) = self.with_schedulers_that_matter(&scene)?
+        {
+            let alarm = judge.judge_as_done_once(&scene)?;
+            self.memory.omissions.append(&mut judge.memory.omissions);
+            return Ok(alarm.map(|alarm| Alarm { scene: judge.in_focus(&alarm.scene), ..alarm }));
+        }
         if damage.changes.iter().any(Change::is_in_values) {
             self.learn_the_calendar(seen, &damage.order)?;
             damage = self.nearest(seen, (&orders, Depth::Shown), &is_shown)?;
@@ -135,6 +143,19 @@ impl<'a> Judge<'a> {
             return Ok(Some(Alarm { scene, flaw: Flaw::BestEffort, damage }));
         }
         self.confirm(Alarm { scene, flaw: Flaw::NotOnce(words), damage }, &orders)
+    }
+
+    /// A judge who lets the paused schedulers run, if that changes what the reads show after a scene. One of them may
+    /// repair the damage, or tell the user of it.
+    fn with_schedulers_that_matter(&self, scene: &Scene) -> Asked<Option<Judge<'a>>> {
+        let are_paused = !self.setting.paused_schedulers.is_empty() && !self.memory.runs_schedulers;
+        if !are_paused || self.memory.role == Role::Scout {
+            return Ok(None);
+        }
+        let mut judge = Judge::new(self.setting, self.observations, self.memory.clone());
+        judge.memory.runs_schedulers = true;
+        let changes = self.difference(judge.see(scene)?, self.see(scene)?, Depth::Shown)?;
+        Ok(changes.iter().any(is_shown).then_some(judge))
     }
 
     /// For an alarm of a power loss, which may have caught a job at any moment.

@@ -157,6 +157,8 @@ pub(crate) struct Memory {
     pub(crate) divergence: Option<Divergence>,
     /// See [`Scene::only_reads`].
     only_reads: Vec<usize>,
+    /// See [`Scene::runs_schedulers`].
+    runs_schedulers: bool,
     /// How many the trial has.
     pub(crate) points: usize,
     /// Clauses about what was not checked.

@@ -205,12 +205,10 @@ impl Judge<'_> {
         Ok(Some(Alarm { flaw: stuck.unwrap_or(Flaw::RepairedInTime), ..alarm }))
     }
 
-    /// The scene of an alarm a day later, if its damage may be a job that still waits for the end of a lease, or
-    /// for a scheduler that was paused.
+    /// The scene of an alarm a day later, if its damage may be a job that still waits for the end of a lease.
     pub(super) fn after_all_leases(&self, Alarm { scene, flaw, damage }: &Alarm) -> Asked<Option<Seen<'_>>> {
         let may_wait = match self.setting.waits_for_jobs {
-            true if *flaw == Flaw::NotOnce(NEVER_FINISHED) => true,
-            true => matches!(flaw, Flaw::NotOnce(_)) && self.may_wait_for_a_scheduler(scene, damage)?,
+            true => *flaw == Flaw::NotOnce(NEVER_FINISHED),
             false => !scene.is_a_race() && self.rehearsal().has_jobs(self.setting.step),
         };
         if !may_wait || damage.changes.is_empty() {
@@ -219,15 +217,6 @@ impl Judge<'_> {
         let (seen, later) =
             (self.see(scene)?, self.see(&scene.at(Depth::Aged).varied(Variation::NoRestart))?);
         Ok(Some(later).filter(|it| !it.is_logged_out_unlike(&seen)))
-    }
-
-    /// Whether a scheduler was paused, and the damage changes where that runs. A verdict needs that scene in any case.
-    fn may_wait_for_a_scheduler(&self, scene: &Scene, damage: &Damage) -> Asked<bool> {
-        if self.setting.paused_schedulers.is_empty() || self.memory.role != Role::Verdict {
-            return Ok(false);
-        }
-        let since = self.difference(self.see(&scene.at(Depth::Aged))?, self.see(scene)?, Depth::Aged)?;
-        Ok(since.iter().any(|change| damage.changes.iter().any(|own| overlaps(own, change))))
     }
 
     /// Whether the damage is a job that is done by then.

@@ -180,7 +180,7 @@ impl<L: Lab> Player<'_, L> {
                     self.let_go_on(scene, seen).await?;
                 }
             }
-            if scene.depth == Depth::Aged && !is_open {
+            if !is_open && (scene.runs_schedulers || scene.depth == Depth::Aged) {
                 self.pause_schedulers(false);
             }
             let Some(time) = leaps.pop_front() else { return Ok(()) };
