@@ -79,10 +79,7 @@ fn command(tokens: &[Token<'_>], dialect: Dialect) -> Option<Command> {
         let is_a_call =
             |pair: &[Token<'_>]| pair[1] == Sign("(") && pair[0].name().is_some() && !pair[0].is(&KEYWORDS);
         command.calls_a_function = command.writes.is_empty() && tokens.windows(2).any(is_a_call);
-        if tokens
-            .windows(2)
-            .any(|pair| is_a_call(pair) && pair[0].name().is_some_and(|name| runs_a_query(&name)))
-        {
+        if tokens.windows(2).any(|pair| is_a_call(pair) && pair[0].name().is_some_and(runs_a_query)) {
             command.reads.push(UNKNOWN.into());
         }
     }
