@@ -1,5 +1,6 @@
 //! Stored differences that are worth no warning, and the experiment that tells a cache from data.
 
+use super::references::MaskSource;
 use super::{Alarm, Asked, Damage, Judge, is_shown};
 use crate::lab::Asset;
 use crate::scene::{Depth, Request, Scene, Variation};
@@ -59,14 +60,25 @@ impl Judge<'_> {
         {
             return Ok(());
         }
-        let (usual, losing) = (
-            Scene::reference(&scene.requests, Depth::Shown),
-            Variation::Losing(sessions.iter().cloned().collect()),
-        );
+        let (usual, losing) = (Scene::reference(&scene.requests, Depth::Shown), self.losing_the_sessions());
         if self.see(&usual.varied(losing.clone()))?.is_logged_out_unlike(&*self.see(&usual)?) {
             return Ok(());
         }
         self.vary(&scene.requests, Depth::Shown, losing)
+    }
+
+    /// That mask holds for one power loss. The next may take the step's own data too, which it must not hide.
+    pub(super) fn forget_the_lost_sessions(&mut self, scene: &Scene) {
+        let control = Scene::reference(&scene.requests, Depth::Shown).varied(self.losing_the_sessions());
+        if let Ok(lost) = self.see(&control) {
+            let is_its_mask =
+                |source: &MaskSource| matches!(source, MaskSource::Equal([_, other]) if *other == lost.0);
+            self.memory.mask_sources[1].retain(|source| !is_its_mask(source));
+        }
+    }
+
+    fn losing_the_sessions(&self) -> Variation {
+        Variation::Losing(self.rehearsal().session_keys.iter().cloned().collect())
     }
 
     /// The changes that are worth a warning. Tombstones are not, nor are those of sessions, bookkeeping and caches.

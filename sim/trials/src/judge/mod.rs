@@ -212,6 +212,9 @@ impl<'a> Judge<'a> {
         if self.memory.depth == Depth::Bare {
             return self.compare_the_stores(scene).map(|()| None);
         }
+        if scene.is_a_power_loss() {
+            self.forget_the_lost_sessions(scene);
+        }
         let (depth, first) = (self.memory.depth, scene.at(self.memory.depth));
         let (first, seen) = self.with_listed_ids(&first)?;
         let has_timed_out = seen.answers.iter().any(|it| it.has_timed_out);
