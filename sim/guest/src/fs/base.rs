@@ -7,7 +7,7 @@ use super::questions::Question;
 use super::table::{Below, Row, Table};
 use std::borrow::Cow;
 use std::collections::{BTreeMap, BTreeSet};
-use std::ffi::OsString;
+use std::ffi::{OsStr, OsString};
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
@@ -61,7 +61,7 @@ pub(super) fn is_kernels(path: &Path) -> bool {
 }
 
 /// For canonical paths, which can be compared as bytes.
-fn is_below(path: &Path, top: &Path) -> bool {
+pub(super) fn is_below(path: &Path, top: &Path) -> bool {
     let [path, top] = [path, top].map(|it| it.as_os_str().as_encoded_bytes());
     top == b"/" || matches!(path.strip_prefix(top), Some([] | [b'/', ..]))
 }
@@ -106,7 +106,7 @@ impl Base {
         let below = |top: &Path, host: &Path| Some(host.iter().chain(path.strip_prefix(top).ok()?).collect());
         let volume = self.table.volume_of(path);
         let mut shares = (self.shares.iter().rev())
-            .filter(|(top, _)| is_below(path, top) && volume.is_none_or(|it| top.starts_with(&it.place)));
+            .filter(|(top, _)| is_below(path, top) && volume.is_none_or(|it| is_below(top, &it.place)));
         let real = shares.find_map(|(top, host)| below(top, host)).or_else(|| match &self.root {
             _ if volume.is_some_and(|it| !matches!(it.below, Below::Root)) => None,
             Root::Host => {
@@ -122,7 +122,7 @@ impl Base {
     fn image<'p>(&self, path: &'p Path) -> Option<(&Image, Cow<'p, Path>)> {
         let volume = self.table.volume_of(path);
         let hides =
-            |place: &PathBuf| path.starts_with(place) && volume.is_none_or(|it| place.starts_with(&it.place));
+            |place: &PathBuf| is_below(path, place) && volume.is_none_or(|it| is_below(place, &it.place));
         match (volume.map(|it| (&it.below, &it.place)), &self.root) {
             _ if is_kernels(path) || self.mounts.iter().any(hides) => None,
             (Some((Below::Image(image, top), place)), _) => {
@@ -157,7 +157,7 @@ impl Base {
         let is_usual = || path.parent().is_none() || STATE.map(Path::new).contains(&path);
         let is_made = |it: &Row| match it.place == path {
             true => !matches!(it.below, Below::Given),
-            false => it.place.starts_with(path) && !is_usual() && self.table.volume_of(path).is_none(),
+            false => is_below(&it.place, path) && !is_usual() && self.table.volume_of(path).is_none(),
         };
         let of_engine = || self.table.volumes().iter().any(is_made).then_some(([0; 2], 0o755));
         of_image.or_else(of_engine).filter(|_| !is_given())
@@ -180,7 +180,7 @@ impl Base {
                 real => on_host::look_up_copy(&real),
             })
             .or_else(|| self.image(path).and_then(|(image, path)| image.get(&path)))
-            .or_else(|| self.fixed().any(|fixed| fixed.starts_with(path)).then_some(Node::Directory))
+            .or_else(|| self.fixed().any(|fixed| is_below(fixed, path)).then_some(Node::Directory))
             .map(|node| self.redated(path, self.backdated(path, node)))
     }
 
@@ -214,15 +214,13 @@ impl Base {
             return false;
         };
         let cache = path.with_file_name("__pycache__");
-        let is_its = |compiled: &OsString| {
+        let is_its = |compiled: &OsStr| {
             compiled.as_encoded_bytes().strip_prefix(name).is_some_and(|rest| rest.starts_with(b"."))
         };
         // Debian has this one in `/etc`, and its bytecode beside a link in the library.
         name == b"sitecustomize" && path.starts_with("/etc")
-            || self.on_host(&cache).is_some_and(|real| on_host::glance(&real).iter().any(is_its))
-            || self
-                .image(&cache)
-                .is_some_and(|(image, cache)| image.files.list(&cache).any(|name| is_its(&name.to_owned())))
+            || self.on_host(&cache).is_some_and(|real| on_host::glance(&real).iter().any(|name| is_its(name)))
+            || self.image(&cache).is_some_and(|(image, cache)| image.files.list(&cache).any(is_its))
     }
 
     /// May name more than [`Base::look_up`] finds.

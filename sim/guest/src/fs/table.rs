@@ -1,5 +1,6 @@
 //! The mount table of a machine.
 
+use super::base::is_below;
 use super::image::Image;
 use crate::abi::Mount;
 use std::path::{Path, PathBuf};
@@ -49,7 +50,7 @@ impl Table {
     }
 
     pub(crate) fn mount_of(&self, path: &Path) -> Mount {
-        self.0.iter().rfind(|row| path.starts_with(&row.place)).map_or(self.0[0].mount, |row| row.mount)
+        self.0.iter().rfind(|row| is_below(path, &row.place)).map_or(self.0[0].mount, |row| row.mount)
     }
 
     pub(super) fn volumes(&self) -> &[Row] {
@@ -58,6 +59,6 @@ impl Table {
 
     /// The innermost.
     pub(super) fn volume_of(&self, path: &Path) -> Option<&Row> {
-        self.volumes().iter().rfind(|row| path.starts_with(&row.place))
+        self.volumes().iter().rfind(|row| is_below(path, &row.place))
     }
 }
