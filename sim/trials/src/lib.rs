@@ -42,7 +42,7 @@ mod sweep;
 mod traffic;
 mod trial;
 
-pub use experiments::{rehearse, rehearse_aside};
+pub use experiments::{find_stores, rehearse, rehearse_aside};
 pub use finding::{Finding, unmasked};
 pub use judge::Divergence;
 pub use kinds::{

@@ -50,7 +50,7 @@ pub async fn rehearse_aside(lab: &impl Lab) -> Result<Option<Rehearsal>, String>
     for count in 1.. {
         let rehearsed = async {
             let starts = lab.starts();
-            let all = visit(lab, known, count < MOST_BEGINNINGS, |_, _| ()).await?;
+            let all = experiment(lab, visit(lab, known, count < MOST_BEGINNINGS, |_, _| ()).await?).await;
             Ok((lab.starts() != starts || caches::may_restart(&all), all))
         };
         match lab.fork(Box::pin(rehearsed)).await? {
@@ -67,9 +67,35 @@ pub async fn rehearse_aside(lab: &impl Lab) -> Result<Option<Rehearsal>, String>
     Ok(None)
 }
 
-/// Rehearses in the run itself. `tell` gets each reply as it comes.
-pub async fn rehearse(lab: &impl Lab, tell: impl Fn(usize, Option<&Reply>)) -> Rehearsal {
-    Box::pin(visit(lab, StoreLocations::default(), false, tell)).await.unwrap_or_default()
+/// The stores that the visit uses. A rehearsal in the run itself cannot begin again for one that it meets late.
+pub async fn find_stores(lab: &impl Lab) -> StoreLocations {
+    let mut known = StoreLocations::default();
+    for _ in 1..MOST_BEGINNINGS {
+        let missed = async { visit(lab, known.clone(), true, |_, _| ()).await.err() };
+        let Ok(Some(Some(more))) = lab.fork(Box::pin(missed)).await else { break };
+        known = more;
+    }
+    known
+}
+
+/// Rehearses in the run itself, with the stores that are `known`. `tell` gets each reply as it comes.
+pub async fn rehearse(
+    lab: &impl Lab,
+    known: StoreLocations,
+    tell: impl Fn(usize, Option<&Reply>),
+) -> Rehearsal {
+    let rehearsed =
+        async { Ok::<_, StoreLocations>(experiment(lab, visit(lab, known, false, tell).await?).await) };
+    Box::pin(rehearsed).await.unwrap_or_default()
+}
+
+/// The visit before any experiment.
+struct Visit {
+    rehearsal: Rehearsal,
+    /// The answer to each step, with what the user had before it.
+    answers: Vec<(Answer, Walk)>,
+    /// What the user has at the end.
+    walk: Walk,
 }
 
 /// An error has the stores with which to begin again.
@@ -78,7 +104,7 @@ async fn visit(
     known: StoreLocations,
     may_begin_again: bool,
     tell: impl Fn(usize, Option<&Reply>),
-) -> Result<Rehearsal, StoreLocations> {
+) -> Result<Visit, StoreLocations> {
     let (mut walk, mut all, mut answers) = (Walk::default(), Rehearsal::default(), Vec::new());
     all.start = start::find(lab).await;
     let mut watch = Watch::begin(lab, known).await;
@@ -134,12 +160,11 @@ async fn visit(
     let restless = idle(lab, &mut watch, &mut all).await;
     (all.stores, all.replicas) = (watch.used_in(&all), lab.replicas());
     casting::leave_out(&mut all, &answers, &restless);
-    experiment(lab, &mut all, &answers, walk).await;
-    Ok(all)
+    Ok(Visit { rehearsal: all, answers, walk })
 }
 
-/// At the end of the visit, with what its user has there.
-async fn experiment(lab: &impl Lab, all: &mut Rehearsal, answers: &[(Answer, Walk)], walk: Walk) {
+async fn experiment(lab: &impl Lab, Visit { mut rehearsal, answers, walk }: Visit) -> Rehearsal {
+    let (all, answers) = (&mut rehearsal, &answers[..]);
     casting::cast(all, answers);
     all.credentials = credentials::find(lab, all, (answers, &walk)).await;
     casting::cast(all, answers);
@@ -150,6 +175,7 @@ async fn experiment(lab: &impl Lab, all: &mut Rehearsal, answers: &[(Answer, Wal
     all.key_names = repetitions::find(lab, all).await;
     all.schedules = schedules::find(lab, all).await;
     all.stores_without_routines = lab.stores_without_routines().await;
+    rehearsal
 }
 
 /// Gives the last step its late work, and then notes what needs no request. The result is what that has changed.

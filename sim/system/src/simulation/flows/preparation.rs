@@ -188,8 +188,11 @@ impl SimulatedLab<'_> {
         let (mut stand_ins, is_refused) = (Secrets::default(), Cell::new(false));
         let may_end =
             std::env::var(ONLY_ONCE).map(|all| all.lines().for_each(|it| stand_ins.insert(it))).is_ok();
+        // A dry run has to count the trials that a campaign would.
+        let is_a_dry_run = self.context.listener.is_some() && !may_end;
+        let known = if is_a_dry_run { seedstorm_trials::find_stores(self).await } else { Default::default() };
         let began = self.context.listener.map(|_| wall_time());
-        let rehearsal = seedstorm_trials::rehearse(self, |number, reply| {
+        let rehearsal = seedstorm_trials::rehearse(self, known, |number, reply| {
             let step = &self.steps()[number];
             self.context.show_reply(&step.name, reply);
             super::links::keep((number, &self.hide(&step.name)), reply);

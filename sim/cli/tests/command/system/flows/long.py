@@ -38,6 +38,9 @@ class Handler(BaseHTTPRequestHandler):
         for _ in range(3000 if self.path in ("/b", "/c") else 0):
             os.path.exists("/data/template")
         with connect() as db:
+            if BUG == "idle-write" and self.path == "/":
+                db.execute("INSERT INTO log VALUES ('for a moment')")
+                db.execute("DELETE FROM log WHERE name = 'for a moment'")
             if self.path == "/":
                 self.answer({"message": messages.pop() if messages else "none"})
             elif self.path == "/a" and BUG == "lost-update":
