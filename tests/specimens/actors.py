@@ -39,10 +39,12 @@ CORNERS = {
     "paused janitor": ("atomicity", ["races", "durability", "reset_connections"]),
     "telling janitor": ("atomicity", ["races", "durability", "reset_connections"]),
     "lost session": ("lost-write", ["races", "interruptions"]),
+    "lost session and file": ("lost-write", ["races", "interruptions"]),
 }
 # Their visits also set these keys, which makes them long.
 JANITORS = ("paused janitor", "telling janitor")
-LONG = (*JANITORS, "lost session")
+SESSIONS = ("lost session", "lost session and file")
+LONG = (*JANITORS, *SESSIONS)
 SWITCHES = "red green blue cyan pink gray gold".split()
 STARTS = ("seeded twice", "migrated twice")
 BUGS = JOBS | USERS | {plot: {checker} for plot, (checker, _) in CORNERS.items()}
@@ -68,7 +70,7 @@ def visit(plot: str, name: dict[str, str]) -> str:
     switches = "".join(f"[[flow.step]]\npath = '/{key}'\nbody = '{{}}'\n" for key in SWITCHES)
     if plot in JANITORS:
         return "[[flow]]\n" + switches + step("order", {}) + step("overview")
-    if plot == "lost session":
+    if plot in SESSIONS:
         steps = [step("log_in", account, more='extract.ticket = "/ticket"'), step("rename", {}, more=ticket), switches]
         return "[[flow]]\n" + "".join(steps) + step("order", {}, more=ticket) + step("overview", more=ticket)
     if plot in CORNERS:
@@ -99,7 +101,7 @@ def system(plot: str) -> str:
         text += machine("scheduler", 'count = 2\nready.log = "started"')
     elif plot in JANITORS:
         text += machine("scheduler", 'ready.log = "started"') + machine("worker", 'ready.log = "started"')
-    elif plot == "lost session":
+    elif plot in SESSIONS:
         text += f'[[machine]]\nname = "cache"\ncommand = "exec {CACHE}"\nready.tcp = 6379\n'
     elif plot not in (*USERS, "typed callback", "never recounted", "waiting time", *STARTS, "early callback"):
         text += machine("worker", 'ready.log = "started"')

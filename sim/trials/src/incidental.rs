@@ -28,6 +28,11 @@ impl Rehearsal {
                 && self.tables_written(event).into_iter().all(holds_no_data)
     }
 
+    /// The same for one that names what it writes. A `COMMIT` does not.
+    pub(crate) fn writes_only_sessions_and_caches(&self, event: &Event) -> bool {
+        !event.statement.writes.is_empty() && self.is_only_for_sessions_and_caches(event)
+    }
+
     /// Whether a proxy only passes the request of a step on to the application.
     fn is_forwarded(&self, step: usize, event: &Event) -> bool {
         let mut own = self.profiles[step]

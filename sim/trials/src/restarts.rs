@@ -19,8 +19,8 @@ impl Rehearsal {
         event.statement.calls_a_function && !has_none
     }
 
-    /// `damaged` are the tables in which a scene of the step differs from its reference run.
-    pub(crate) fn is_beyond_a_restart(&self, step: usize, damaged: &BTreeSet<&str>) -> bool {
+    /// The machines whose restart may change these `damaged` tables after a step. `None` if that of any may.
+    pub(crate) fn worth_restarting(&self, step: usize, damaged: &BTreeSet<&str>) -> Option<BTreeSet<usize>> {
         let changed = self.data_changes(&self.profiles[step]).map(|(asset, _)| asset);
         let changed = Vec::from_iter(changed.filter(|asset| !self.session_keys.contains(asset)));
         let tables = damaged | &BTreeSet::from_iter(changed.iter().map(|asset| bare(asset.name())));
@@ -58,26 +58,28 @@ impl Rehearsal {
         let mut only_at_first = first.into_iter().flatten().filter(|event| !later.contains(event.shape()));
         let is_first_blind =
             only_at_first.all(|event| is_with_another_store(event) || !names_any(&event.statement, &tables));
-        self.start.as_ref().is_some_and(|events| events.iter().all(is_blind))
-            && is_first_blind
+        let is_all_heard = is_first_blind
             && self.is_all_stored(step)
-            && !self.has_loose_ends(step)
+            && self.data_files(step).next().is_none()
             && self.stores.sqlite.is_empty()
             && self.events().all(|event| !event.statement.is_opaque || event.is_external)
-            && !(0..self.profiles.len()).any(|other| self.writes_through_functions(other))
+            && !(0..self.profiles.len()).any(|other| self.writes_through_functions(other));
+        let seeing = self.start.as_ref()?.iter().filter(|event| !is_blind(event));
+        // An orderly stop may finish what a machine does after the reply.
+        is_all_heard.then(|| seeing.chain(self.late_work(step)).map(|event| event.actor).collect())
     }
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::fixtures::{DATABASE, REDIS, WEB, event, read, rehearsal, step_that_adds_to, write};
+    use crate::fixtures::{DATABASE, REDIS, WEB, WORKER, event, read, rehearsal, step_that_adds_to, write};
     use crate::rehearsal::StepProfile;
 
     fn spares_the_restart(start: Option<Vec<Event>>, first_request: &str) -> bool {
         let page = StepProfile { own: vec![read(WEB, DATABASE, first_request)], ..StepProfile::default() };
         let rehearsal = Rehearsal { start, ..rehearsal(vec![page, step_that_adds_to("orders")]) };
-        rehearsal.is_beyond_a_restart(1, &["stock"].into())
+        rehearsal.worth_restarting(1, &["stock"].into()) == Some([].into())
     }
 
     fn call(function: &str) -> Event {
@@ -105,7 +107,8 @@ mod tests {
                 (Some(vec![call("pg_try_advisory_lock(?)")]), [store].into());
             let page = StepProfile { own: vec![read(WEB, DATABASE, "settings")], ..StepProfile::default() };
             let visit = rehearsal(vec![page, step_that_adds_to("orders")]);
-            Rehearsal { start, stores_without_routines, ..visit }.is_beyond_a_restart(1, &["stock"].into())
+            let rehearsal = Rehearsal { start, stores_without_routines, ..visit };
+            rehearsal.worth_restarting(1, &["stock"].into()) == Some([].into())
         };
         assert_eq!([DATABASE, REDIS].map(spares_the_restart), [true, false]);
     }
@@ -117,7 +120,17 @@ mod tests {
         let start = Some(vec![read(WEB, REDIS, "journal")]);
         let page = StepProfile { own: vec![read(WEB, DATABASE, "settings")], ..StepProfile::default() };
         let rehearsal = Rehearsal { start, ..rehearsal(vec![page, step]) };
-        assert!(!rehearsal.is_beyond_a_restart(1, &["orders", "journal"].into()));
+        assert_eq!(rehearsal.worth_restarting(1, &["orders", "journal"].into()), Some([WEB].into()));
+    }
+
+    #[test]
+    fn a_machine_that_works_after_the_reply_is_restarted_and_no_other() {
+        let step =
+            StepProfile { late: vec![write(WORKER, DATABASE, "mails")], ..step_that_adds_to("orders") };
+        let page = StepProfile { own: vec![read(WEB, DATABASE, "settings")], ..StepProfile::default() };
+        let start = Some(vec![read(WEB, DATABASE, "migrations")]);
+        let rehearsal = Rehearsal { start, ..rehearsal(vec![page, step]) };
+        assert_eq!(rehearsal.worth_restarting(1, &["mails"].into()), Some([WORKER].into()));
     }
 
     #[test]

@@ -104,14 +104,17 @@ impl TrialSpec {
         }
     }
 
-    /// The sweep begins with the stores alone, where those tell all that its steps do. A verdict on a scene that
-    /// is named takes no such shortcut.
-    fn first_depth(&self, setting: &Setting) -> Depth {
-        let is_bare = self.points == Points::Likeliest
-            && (self.at.is_none() || self.is_scouting())
+    /// Whether it belongs to the sweep, and the stores tell all that its steps do.
+    fn goes_by_the_stores(&self, setting: &Setting) -> bool {
+        self.points == Points::Likeliest
             && !kinds::is_of_service(self.kind)
             && !self.needs_reads(setting)
-            && setting.rehearsal.changes_data(setting.step);
+            && setting.rehearsal.changes_data(setting.step)
+    }
+
+    /// Such a trial begins with the stores alone. A verdict on a scene that is named takes no such shortcut.
+    fn first_depth(&self, setting: &Setting) -> Depth {
+        let is_bare = self.goes_by_the_stores(setting) && (self.at.is_none() || self.is_scouting());
         if is_bare { Depth::Bare } else { self.usual_depth(setting) }
     }
 
@@ -123,6 +126,7 @@ impl TrialSpec {
     ) -> Asked<Judge<'a>> {
         let mut judge = Judge::new(setting, observations, Memory::default());
         judge.memory.depth = self.first_depth(setting);
+        judge.memory.is_of_the_sweep = self.goes_by_the_stores(setting);
         let alone = &judge.reference(&[setting.own()], judge.memory.depth)?.answers[0];
         if !alone.is_success {
             return Err(Stop::Unchecked("it has failed in its reference run".into()));
@@ -287,14 +291,16 @@ impl<'a, L: Lab> Trial<'a, L> {
         (alarm, finding): (&Alarm, &mut Finding),
         stacks: &mut BTreeMap<String, Option<Source>>,
     ) {
-        let (seen, is_open) =
-            ((&self.player, &self.observations), finding.request.is_none() && alarm.scene.strain().is_none());
+        let seen = (&self.player, &self.observations);
+        let needs_a_stack =
+            (finding.request.is_none() || self.memory.is_of_the_sweep) && alarm.scene.strain().is_none();
         match &mut finding.damage {
             Some(damage) if !self.spec.is_scouting() => {
                 damage.sources = Box::pin(wording.sources(seen, alarm)).await
             }
-            // A scout needs a stack only to tell two defects apart whose signature names no step.
-            Some(damage) if is_open && !damage.is_minor() => {
+            // A stack tells two defects apart whose signature names no step. In the sweep, it also tells that two
+            // signatures have one cause, which spares a confirmation.
+            Some(damage) if needs_a_stack && !damage.is_minor() => {
                 if !stacks.contains_key(&damage.what) {
                     stacks.insert(damage.what.clone(), Box::pin(wording.first_stack(seen, alarm)).await);
                 }

@@ -1,10 +1,10 @@
 //! Pages are dear to render, and the experiments on one damage play many scenes. So those send only the few reads that
 //! have shown it. Further reads could only show more, so a failure stands. Any other answer is sought again with all.
 
-use super::{Alarm, Asked, Judge, Observations, Seen, Stop, is_shown};
+use super::{Alarm, Asked, Judge, Observations, Schedulers, Seen, Stop, is_shown};
 use crate::observation::Observation;
 use crate::rehearsal::Rehearsal;
-use crate::scene::{Depth, Order, Scene};
+use crate::scene::{Depth, Order, Scene, Variation};
 use crate::state::Change;
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -12,17 +12,19 @@ use std::collections::{BTreeMap, BTreeSet};
 const LEAST_SAVING: u64 = 5000;
 
 impl Observations {
-    /// What a scene with few reads would show, if it was played with all. Reads that write come last, and one may see
+    /// What a scene with few reads would show, if it was played with more. Reads that write come last, and one may see
     /// what another has done, so a scene with any of those has to be played.
     pub(crate) fn narrowed_to(&self, scene: &Scene, rehearsal: &Rehearsal) -> Option<Observation> {
         let reads = &scene.only_reads;
-        if reads.is_empty()
-            || !scene.rereads.is_empty()
-            || reads.iter().any(|read| rehearsal.profiles[*read].may_write())
-        {
+        let has_a_writer = reads.iter().any(|read| rehearsal.profiles[*read].may_write());
+        if reads.is_empty() || !scene.rereads.is_empty() || has_a_writer {
             return None;
         }
-        let mut seen = self.of(&Scene { only_reads: Vec::new(), ..scene.clone() })?.get().clone();
+        let is_wider = |other: &Scene| {
+            (other.only_reads.is_empty() || reads.iter().all(|read| other.only_reads.contains(read)))
+                && *other == Scene { only_reads: other.only_reads.clone(), ..scene.clone() }
+        };
+        let mut seen = self.all.iter().find(|(other, _)| is_wider(other))?.1.clone();
         let names = Vec::from_iter(reads.iter().map(|read| rehearsal.name(*read)));
         for other in seen.state.keep_only_the_reads(&names) {
             seen.turned_away.remove(&other);
@@ -37,8 +39,24 @@ impl<'a> Judge<'a> {
     pub(super) fn in_focus(&self, scene: &Scene) -> Scene {
         let has_reads = scene.depth > Depth::Stored && scene.strain().is_none();
         let only_reads = if has_reads { self.memory.only_reads.clone() } else { Vec::new() };
-        let runs_schedulers = scene.runs_schedulers || self.memory.runs_schedulers;
-        Scene { only_reads, runs_schedulers, ..scene.clone() }
+        let runs_schedulers = match self.memory.schedulers {
+            // It ends before they would run.
+            _ if scene.variation == Variation::Frozen => false,
+            Schedulers::Paused => scene.runs_schedulers,
+            Schedulers::AfterFaults => !scene.is_a_reference(),
+            Schedulers::Everywhere => true,
+        };
+        let is_restarted = scene.depth == Depth::Aged && scene.variation != Variation::NoRestart;
+        let only_restarts = self.memory.only_restarts.clone().filter(|_| is_restarted);
+        Scene { only_reads, runs_schedulers, only_restarts, ..scene.clone() }
+    }
+
+    /// The system calls that a scene which was `seen` would save if it sent only the `kept` reads.
+    fn saving(&self, seen: Seen<'_>, kept: &BTreeSet<usize>) -> u64 {
+        let rehearsal = self.rehearsal();
+        let others = rehearsal.reads().filter(|read| !kept.contains(read));
+        let sent = others.filter(|read| seen.state.has_read(rehearsal.name(*read)));
+        sent.map(|read| rehearsal.profiles[read].cost).sum()
     }
 
     /// The answer to a `question` about the scene that was `seen`, if a few reads are enough to make it a failure.
@@ -62,14 +80,9 @@ impl<'a> Judge<'a> {
     /// A judge who sends one read for each of the `orders`, by which the scene that was `seen` differs from it.
     pub(super) fn focused_on(&self, seen: Seen<'_>, orders: &[Order]) -> Asked<Option<Judge<'a>>> {
         let rehearsal = self.rehearsal();
-        let saving = |kept: &BTreeSet<usize>| -> u64 {
-            let others = rehearsal.reads().filter(|read| !kept.contains(read));
-            let sent = others.filter(|read| seen.state.has_read(rehearsal.name(*read)));
-            sent.map(|read| rehearsal.profiles[read].cost).sum()
-        };
         // Only the probe may tell that the user has to log in again.
         let mut reads = BTreeSet::from_iter(rehearsal.credentials.as_ref().map(|known| known.probe));
-        if !self.memory.only_reads.is_empty() || saving(&reads) < LEAST_SAVING {
+        if self.saving(seen, &reads) < LEAST_SAVING {
             return Ok(None);
         }
         let damage = self.nearest(seen, (orders, Depth::Shown), &is_shown)?;
@@ -82,12 +95,11 @@ impl<'a> Judge<'a> {
         // A step of which something is left must not look wholly lost.
         let from_nothing = self.difference(seen, self.reference(&[], Depth::Shown)?, Depth::Shown)?;
         reads.extend(self.most_telling_read(&from_nothing, &reads));
-        if reads.is_empty() || saving(&reads) < LEAST_SAVING {
+        if reads.is_empty() || self.saving(seen, &reads) < LEAST_SAVING {
             return Ok(None);
         }
-        let mut judge = Judge::new(self.setting, self.observations, self.memory.clone());
+        let mut judge = self.colleague();
         judge.memory.only_reads = reads.into_iter().collect();
-        judge.memory.mask_sources[1].clear();
         Ok(Some(judge))
     }
 

@@ -2,7 +2,7 @@
 //! is not allowed. But an application may say that a job has failed, or that it has taken several attempts.
 
 use super::references::MaskSource;
-use super::{Alarm, Asked, Damage, Flaw, Judge, Seen, Stop, is_shown, is_stored, overlaps};
+use super::{Alarm, Asked, Damage, Flaw, Judge, Schedulers, Seen, Stop, is_shown, is_stored, overlaps};
 use crate::lab::Asset;
 use crate::rehearsal::{Touch, bare};
 use crate::scene::{Depth, Fault, Order, Request, Scene, Variation};
@@ -100,7 +100,7 @@ impl<'a> Judge<'a> {
         let orders = self.orders_of_jobs(&scene, seen)?;
         let mut damage = self.damage(seen, (&orders, Depth::Shown), &is_shown)?;
         if !damage.changes.is_empty()
-            && let Some(mut judge) = self.with_schedulers_that_matter(&scene)?
+            && let Some(mut judge) = self.with_schedulers_that_matter(&scene, &orders)?
         {
             let alarm = judge.judge_as_done_once(&scene)?;
             self.memory.omissions.append(&mut judge.memory.omissions);
@@ -147,15 +147,27 @@ impl<'a> Judge<'a> {
 
     /// A judge who lets the paused schedulers run, if that changes what the reads show after a scene. One of them may
     /// repair the damage, or tell the user of it.
-    fn with_schedulers_that_matter(&self, scene: &Scene) -> Asked<Option<Judge<'a>>> {
-        let are_paused = !self.setting.paused_schedulers.is_empty() && !self.memory.runs_schedulers;
+    fn with_schedulers_that_matter(&self, scene: &Scene, orders: &[Order]) -> Asked<Option<Judge<'a>>> {
+        let are_paused =
+            !self.setting.paused_schedulers.is_empty() && self.memory.schedulers == Schedulers::Paused;
         if !are_paused || self.memory.role == Role::Scout {
             return Ok(None);
         }
-        let mut judge = Judge::new(self.setting, self.observations, self.memory.clone());
-        judge.memory.runs_schedulers = true;
-        let changes = self.difference(judge.see(scene)?, self.see(scene)?, Depth::Shown)?;
-        Ok(changes.iter().any(is_shown).then_some(judge))
+        let mut judge = self.colleague();
+        judge.memory.schedulers = Schedulers::Everywhere;
+        let matter_in = |scene: &Scene| -> Asked<bool> {
+            Ok(self.difference(judge.see(scene)?, self.see(scene)?, Depth::Shown)?.iter().any(is_shown))
+        };
+        if !matter_in(scene)? {
+            return Ok(None);
+        }
+        for order in orders {
+            if matter_in(&Scene::reference(order, Depth::Shown))? {
+                return Ok(Some(judge));
+            }
+        }
+        judge.memory.schedulers = Schedulers::AfterFaults;
+        Ok(Some(judge))
     }
 
     /// For an alarm of a power loss, which may have caught a job at any moment.

@@ -58,6 +58,7 @@ pub(crate) enum Stop {
 pub(crate) type Asked<T> = Result<T, Stop>;
 
 /// What is wrong with a scene.
+#[derive(Clone)]
 pub(crate) struct Alarm {
     pub(crate) scene: Scene,
     pub(crate) flaw: Flaw,
@@ -138,6 +139,16 @@ impl Flaw {
     }
 }
 
+/// In which scenes the schedulers run that a trial of the sweep pauses. Each tick may start a large program.
+#[derive(Clone, Copy, Default, PartialEq, Eq)]
+enum Schedulers {
+    #[default]
+    Paused,
+    /// They change nothing that a reference run shows.
+    AfterFaults,
+    Everywhere,
+}
+
 /// What the judge carries from one scene of a trial to the next.
 #[derive(Clone, Default)]
 pub(crate) struct Memory {
@@ -155,10 +166,13 @@ pub(crate) struct Memory {
     pub(crate) role: Role,
     /// What the last scene has left in the stores, if it was judged at [`Depth::Bare`].
     pub(crate) divergence: Option<Divergence>,
+    /// The trial belongs to the sweep, and the stores tell all that its steps do.
+    pub(crate) is_of_the_sweep: bool,
     /// See [`Scene::only_reads`].
     only_reads: Vec<usize>,
-    /// See [`Scene::runs_schedulers`].
-    runs_schedulers: bool,
+    /// See [`Scene::only_restarts`].
+    only_restarts: Option<BTreeSet<usize>>,
+    schedulers: Schedulers,
     /// How many the trial has.
     pub(crate) points: usize,
     /// Clauses about what was not checked.
@@ -203,6 +217,11 @@ impl<'a> Judge<'a> {
         Judge { setting, observations, memory }
     }
 
+    /// One who knows the same, and may then look in another way.
+    fn colleague(&self) -> Self {
+        Judge::new(self.setting, self.observations, self.memory.clone())
+    }
+
     pub(crate) fn rehearsal(&self) -> &'a Rehearsal {
         &self.setting.rehearsal
     }
@@ -213,7 +232,7 @@ impl<'a> Judge<'a> {
             return self.compare_the_stores(scene).map(|()| None);
         }
         if scene.is_a_power_loss() {
-            self.forget_the_lost_sessions(scene);
+            self.forget_the_lost_sessions();
         }
         let (depth, first) = (self.memory.depth, scene.at(self.memory.depth));
         let (first, seen) = self.with_listed_ids(&first)?;

@@ -1,6 +1,6 @@
 //! Comparing a state with those of reference runs, and learning on the way what is noise.
 
-use super::{Asked, Judge, Stop};
+use super::{Asked, Judge, Stop, overlaps};
 use crate::observation::Observation;
 use crate::scene::{Depth, Order, Request, Scene, Variation};
 use crate::state::{Change, Location, Masks, Table};
@@ -81,6 +81,13 @@ pub(crate) struct Damage {
     pub(crate) from_each: Vec<(Order, Vec<Change>)>,
     /// The files that are shorter than after `order`. Only confirmed damage has them.
     pub(crate) short_files: Vec<Table>,
+}
+
+impl Damage {
+    /// Whether a change is in the same rows or columns.
+    pub(super) fn has(&self, change: &Change) -> bool {
+        self.changes.iter().any(|own| overlaps(own, change))
+    }
 }
 
 /// Which changes count.
@@ -219,13 +226,16 @@ impl<'a> Judge<'a> {
     ) -> Asked<Damage> {
         let mut damage = self.nearest(got, allowed, counts)?;
         let others = orders.iter().filter(|_| depth > Depth::Stored);
+        // The sweep has played those experiments already, and the page after a redirect adds little to them.
+        let depth_of_experiments =
+            if self.memory.is_of_the_sweep && depth == Depth::Stored { Depth::Bare } else { depth };
         for order in [&damage.order.clone()].into_iter().chain(others) {
             // No mask of a column brings a row back.
             let own = damage.from_each.iter().find(|it| it.0 == *order);
             let may_help =
                 *order == damage.order || own.is_some_and(|it| it.1.iter().all(Change::is_in_values));
             if may_help && !damage.changes.is_empty() {
-                self.vary(order, depth, Variation::OtherRandomness)?;
+                self.vary(order, depth_of_experiments, Variation::OtherRandomness)?;
                 damage = self.nearest(got, allowed, counts)?;
             }
         }

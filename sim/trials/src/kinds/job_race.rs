@@ -48,10 +48,14 @@ fn scenes(judge: &mut Judge<'_>, spec: &TrialSpec) -> Asked<Vec<PlannedScene>> {
                 "a job overtook its request at only {MOST_COMMITS} of that request's commits"
             ));
         }
-        all.extend(
-            tail.late_commits().filter_map(|it| tail.aimed(own.clone(), Fault::Delay, it)).take(MOST_COMMITS),
-        );
-        all.extend(judge.aimed_at_its_jobs(spec, Fault::Delay, None)?);
+        let overtaken = |place: usize| {
+            let is_likely = !judge.rehearsal().writes_only_sessions_and_caches(&tail.seen.events[place]);
+            Some(PlannedScene { is_likely, ..tail.aimed(own.clone(), Fault::Delay, place)? })
+        };
+        all.extend(tail.late_commits().filter_map(overtaken).take(MOST_COMMITS));
+        // A stall begins with such a delay.
+        let delays = judge.aimed_at_its_jobs(spec, Fault::Delay, None)?;
+        all.extend(delays.into_iter().map(|delay| PlannedScene { is_likely: false, ..delay }));
         all.extend(judge.aimed_at_its_jobs(spec, Fault::Stall, None)?);
     }
     let rival = Request::from(spec.other.unwrap_or(own.step));

@@ -54,6 +54,8 @@ pub(super) struct Suspects {
     /// The causes and the sentences that were announced, and for each that was confirmed the seed that has done so.
     announced: (BTreeSet<u64>, BTreeSet<String>),
     confirmed: BTreeMap<u64, u64>,
+    /// By [`Suspicion::stack`], the cause that has first been seen with it.
+    by_stack: BTreeMap<u64, u64>,
     /// How often a thorough trial has suspected a column that its confirmation has then masked, and whether wholly.
     noise: BTreeMap<(Thorough, (String, bool)), u8>,
     /// By its seed, what the run that stands for it has not confirmed or refuted.
@@ -89,6 +91,17 @@ impl Suspects {
                 |it: &mut Suspicion| it.noise.iter().map(count).min().flatten() >= Some(MOST_REFUTATIONS);
             if answer.evidence.suspicions.extract_if(.., is_noise).count() > 0 {
                 answer.evidence.notes.insert(REFUTED.to_owned());
+            }
+        }
+    }
+
+    /// Gives all suspicions with one stack the cause of the first.
+    fn unite_the_causes(&mut self) {
+        for Suspect { answer, .. } in self.waiting.values_mut() {
+            for suspicion in &mut answer.evidence.suspicions {
+                if let Some(stack) = suspicion.stack {
+                    suspicion.cause = *self.by_stack.entry(stack).or_insert(suspicion.cause);
+                }
             }
         }
     }
@@ -225,6 +238,7 @@ impl Campaign<'_> {
         while has_time() {
             self.look_into_divergences();
             self.suspects.lock().drop_the_noise();
+            self.suspects.lock().unite_the_causes();
             let mut chosen = self.suspects.lock().choose();
             if self.wishes.confirms_at_once {
                 chosen.truncate(1);
@@ -341,5 +355,30 @@ impl Campaign<'_> {
                 "Trials that showed the same damage as seed {first}, and were not confirmed again: {noun} {seeds}."
             ));
         }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn suspicions_with_one_stack_get_one_confirmation_whatever_their_signatures() {
+        let mut suspects = Suspects::default();
+        for (seed, stack) in (0..).zip([Some(7), Some(8), Some(7), None, None]) {
+            let mut answer = Answer::default();
+            answer.evidence.suspicions.push(Suspicion { cause: seed, stack, ..Suspicion::default() });
+            let plan = Plan {
+                scenario: "flow".into(),
+                seed,
+                duration_ms: 1,
+                world: Default::default(),
+                knobs: Default::default(),
+                faults: Vec::new(),
+            };
+            suspects.waiting.insert(seed, Suspect { plan, answer, job: 0, took: Duration::ZERO });
+        }
+        suspects.unite_the_causes();
+        assert_eq!(Vec::from_iter(suspects.choose().iter().map(|(seed, _)| *seed)), [0, 1, 3, 4]);
     }
 }

@@ -37,6 +37,9 @@ pub struct Suspicion {
     pub at: String,
     /// Suspicions with the same number are taken for one cause.
     pub cause: u64,
+    /// So are those that have damaged the same thing with the same stack, which this number stands for.
+    #[serde(default)]
+    pub stack: Option<u64>,
     /// The higher, the sooner it is confirmed.
     pub harm: u8,
     pub checker: String,

@@ -46,14 +46,18 @@ impl SimulatedLab<'_> {
         let (at, kinds, damage) =
             (finding.at.clone(), finding.harm, finding.damage.clone().unwrap_or_default());
         let (noise, signature) = (finding.noise.clone(), self.found(finding).signature);
-        let cause = match damage.is_minor() {
-            true => fingerprint(&(&signature.checker, &damage.what)),
-            false => fingerprint(&(&signature, kinds, &damage.sources)),
+        let cause = match (damage.is_minor(), &signature.request) {
+            (true, _) => fingerprint(&(&signature.checker, &damage.what)),
+            (false, Some(_)) => fingerprint(&(&signature, kinds)),
+            (false, None) => fingerprint(&(&signature, kinds, &damage.sources)),
         };
+        let stack = (!damage.sources.is_empty())
+            .then(|| fingerprint(&(&signature.checker, &damage.what, &damage.sources)));
         let (checker, words, harm) = (signature.checker, self.hide(&damage.headline), damage.rank);
         self.context.shared.tally.lock().suspicions.push(Suspicion {
             at,
             cause,
+            stack,
             harm,
             checker,
             noise,
