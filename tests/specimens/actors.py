@@ -40,9 +40,10 @@ CORNERS = {
     "telling janitor": ("atomicity", ["races", "durability", "reset_connections"]),
     "lost session": ("lost-write", ["races", "interruptions"]),
     "lost session and file": ("lost-write", ["races", "interruptions"]),
+    "slow janitor": ("atomicity", ["races", "durability", "reset_connections"]),
 }
 # Their visits also set these keys, which makes them long.
-JANITORS = ("paused janitor", "telling janitor")
+JANITORS = ("paused janitor", "telling janitor", "slow janitor")
 SESSIONS = ("lost session", "lost session and file")
 LONG = (*JANITORS, *SESSIONS)
 SWITCHES = "red green blue cyan pink gray gold".split()

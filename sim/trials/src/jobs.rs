@@ -41,15 +41,6 @@ pub(crate) fn echoing<'e>(events: impl IntoIterator<Item = &'e Event>) -> BTreeS
 }
 
 impl Rehearsal {
-    /// The events until the reply to a step, without those of the workers that happen to be busy meanwhile.
-    pub(crate) fn sent_for(&self, step: usize) -> impl Iterator<Item = &Event> {
-        let own = &self.profiles[step].own;
-        let actors = BTreeSet::from_iter(own.iter().map(|event| event.actor));
-        let serving =
-            Vec::from_iter(actors.into_iter().filter(|actor| !is_a_worker(*actor, own, &self.fronts)));
-        own.iter().filter(move |event| serving.contains(&event.actor))
-    }
-
     /// What has had an effect from a step up to the next that is no read, and was not part of a request.
     fn tail(&self, step: usize) -> Vec<&Event> {
         let changed = self.data_changes(&self.profiles[step]).map(|(asset, _)| asset);

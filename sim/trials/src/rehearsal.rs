@@ -311,15 +311,10 @@ impl Rehearsal {
             && !profile.own.iter().any(|it| it.statement.is_opaque && !it.is_external)
     }
 
-    /// What a step still does after its reply.
-    pub(crate) fn late_work(&self, step: usize) -> impl Iterator<Item = &Event> {
-        let is_work = |event: &Event| self.is_a_write(event) || event.act == Act::Receive;
-        self.profiles[step].late.iter().filter(move |event| self.is_foreground(event) && is_work(event))
-    }
-
     /// Whether a step is still at work after its reply.
     pub(crate) fn works_late(&self, step: usize) -> bool {
-        self.late_work(step).next().is_some()
+        let is_work = |event: &Event| self.is_a_write(event) || event.act == Act::Receive;
+        self.profiles[step].late.iter().any(|event| self.is_foreground(event) && is_work(event))
     }
 
     /// Whether it is, or keeps data in files whose meaning only the reads show.

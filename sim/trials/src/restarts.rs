@@ -19,8 +19,8 @@ impl Rehearsal {
         event.statement.calls_a_function && !has_none
     }
 
-    /// The machines whose restart may change these `damaged` tables after a step. `None` if that of any may.
-    pub(crate) fn worth_restarting(&self, step: usize, damaged: &BTreeSet<&str>) -> Option<BTreeSet<usize>> {
+    /// `damaged` are the tables in which a scene of the step differs from its reference run.
+    pub(crate) fn is_beyond_a_restart(&self, step: usize, damaged: &BTreeSet<&str>) -> bool {
         let changed = self.data_changes(&self.profiles[step]).map(|(asset, _)| asset);
         let changed = Vec::from_iter(changed.filter(|asset| !self.session_keys.contains(asset)));
         let tables = damaged | &BTreeSet::from_iter(changed.iter().map(|asset| bare(asset.name())));
@@ -29,8 +29,12 @@ impl Rehearsal {
             .iter()
             .filter(|profile| profile.effect == Effect::None)
             .flat_map(|profile| &profile.own);
-        let usual =
-            BTreeSet::from_iter(of_reads.map(Event::shape).chain(self.background.iter().map(String::as_str)));
+        // A check of readiness may load a page. But a start may also send the statement of a page, and act on its result.
+        let of_pages = BTreeSet::from_iter(of_reads.map(Event::shape));
+        let is_usual = |event: &Event| {
+            self.background.contains(event.shape())
+                || of_pages.contains(event.shape()) && !names_any(&event.statement, &tables)
+        };
         // A step may keep a journal in a store, and remove it before its changes are read.
         let writes = self.profiles[step].own.iter().filter(|own| !self.is_only_for_sessions_and_caches(own));
         let written_stores = BTreeSet::from_iter(writes.map(|own| &own.peer));
@@ -49,7 +53,7 @@ impl Rehearsal {
                 && !statement.is_opaque
                 && !self.may_call_a_routine(event)
                 && !names_any(statement, &tables);
-            usual.contains(event.shape()) || is_with_another_store(event) || asks_about_other_things
+            is_usual(event) || is_with_another_store(event) || asks_about_other_things
         };
         // An application may put off a part of its start until its first request. What later requests send too is none.
         let mut requests = self.profiles.iter().map(|profile| &profile.own);
@@ -58,28 +62,26 @@ impl Rehearsal {
         let mut only_at_first = first.into_iter().flatten().filter(|event| !later.contains(event.shape()));
         let is_first_blind =
             only_at_first.all(|event| is_with_another_store(event) || !names_any(&event.statement, &tables));
-        let is_all_heard = is_first_blind
+        self.start.as_ref().is_some_and(|events| events.iter().all(is_blind))
+            && is_first_blind
             && self.is_all_stored(step)
-            && self.data_files(step).next().is_none()
+            && !self.has_loose_ends(step)
             && self.stores.sqlite.is_empty()
             && self.events().all(|event| !event.statement.is_opaque || event.is_external)
-            && !(0..self.profiles.len()).any(|other| self.writes_through_functions(other));
-        let seeing = self.start.as_ref()?.iter().filter(|event| !is_blind(event));
-        // An orderly stop may finish what a machine does after the reply.
-        is_all_heard.then(|| seeing.chain(self.late_work(step)).map(|event| event.actor).collect())
+            && !(0..self.profiles.len()).any(|other| self.writes_through_functions(other))
     }
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::fixtures::{DATABASE, REDIS, WEB, WORKER, event, read, rehearsal, step_that_adds_to, write};
+    use crate::fixtures::{DATABASE, REDIS, WEB, event, read, rehearsal, step_that_adds_to, write};
     use crate::rehearsal::StepProfile;
 
     fn spares_the_restart(start: Option<Vec<Event>>, first_request: &str) -> bool {
         let page = StepProfile { own: vec![read(WEB, DATABASE, first_request)], ..StepProfile::default() };
         let rehearsal = Rehearsal { start, ..rehearsal(vec![page, step_that_adds_to("orders")]) };
-        rehearsal.worth_restarting(1, &["stock"].into()) == Some([].into())
+        rehearsal.is_beyond_a_restart(1, &["stock"].into())
     }
 
     fn call(function: &str) -> Event {
@@ -107,8 +109,7 @@ mod tests {
                 (Some(vec![call("pg_try_advisory_lock(?)")]), [store].into());
             let page = StepProfile { own: vec![read(WEB, DATABASE, "settings")], ..StepProfile::default() };
             let visit = rehearsal(vec![page, step_that_adds_to("orders")]);
-            let rehearsal = Rehearsal { start, stores_without_routines, ..visit };
-            rehearsal.worth_restarting(1, &["stock"].into()) == Some([].into())
+            Rehearsal { start, stores_without_routines, ..visit }.is_beyond_a_restart(1, &["stock"].into())
         };
         assert_eq!([DATABASE, REDIS].map(spares_the_restart), [true, false]);
     }
@@ -120,17 +121,19 @@ mod tests {
         let start = Some(vec![read(WEB, REDIS, "journal")]);
         let page = StepProfile { own: vec![read(WEB, DATABASE, "settings")], ..StepProfile::default() };
         let rehearsal = Rehearsal { start, ..rehearsal(vec![page, step]) };
-        assert_eq!(rehearsal.worth_restarting(1, &["orders", "journal"].into()), Some([WEB].into()));
+        assert!(!rehearsal.is_beyond_a_restart(1, &["orders", "journal"].into()));
     }
 
     #[test]
-    fn a_machine_that_works_after_the_reply_is_restarted_and_no_other() {
-        let step =
-            StepProfile { late: vec![write(WORKER, DATABASE, "mails")], ..step_that_adds_to("orders") };
-        let page = StepProfile { own: vec![read(WEB, DATABASE, "settings")], ..StepProfile::default() };
-        let start = Some(vec![read(WEB, DATABASE, "migrations")]);
-        let rehearsal = Rehearsal { start, ..rehearsal(vec![page, step]) };
-        assert_eq!(rehearsal.worth_restarting(1, &["mails"].into()), Some([WORKER].into()));
+    fn a_start_may_act_on_what_a_page_only_shows() {
+        let page = |table| StepProfile {
+            effect: Effect::None,
+            own: vec![read(WEB, DATABASE, table)],
+            ..StepProfile::default()
+        };
+        let visit = rehearsal(vec![page("settings"), step_that_adds_to("orders"), page("orders")]);
+        let rehearsal = Rehearsal { start: Some(vec![read(WEB, DATABASE, "orders")]), ..visit };
+        assert!(!rehearsal.is_beyond_a_restart(1, &["orders"].into()));
     }
 
     #[test]

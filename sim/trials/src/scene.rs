@@ -5,7 +5,6 @@ use seedstorm_load::walk::Edit;
 use seedstorm_protocols::pattern::is_random;
 use seedstorm_protocols::trace::Event;
 use serde::{Deserialize, Serialize};
-use std::collections::BTreeSet;
 use std::mem::discriminant;
 use std::time::Duration;
 
@@ -221,10 +220,8 @@ pub struct Scene {
     /// It is the control of another scene: all is the same, but for the fault.
     pub(crate) is_control: bool,
     pub(crate) variation: Variation,
-    /// The schedulers that the trial pauses run from the fault on, and not only during its day.
+    /// The schedulers that the trial pauses run from the fault on. They always do at [`Depth::Aged`].
     pub(crate) runs_schedulers: bool,
-    /// At [`Depth::Aged`], only these machines are restarted. `None` stands for the whole application.
-    pub(crate) only_restarts: Option<BTreeSet<usize>>,
     /// The places of the requests that are then sent again.
     pub(crate) retries: Vec<usize>,
     /// A retry has failed whatever its status says, so the user reloads its form and tries again.

@@ -126,7 +126,7 @@ impl TrialSpec {
     ) -> Asked<Judge<'a>> {
         let mut judge = Judge::new(setting, observations, Memory::default());
         judge.memory.depth = self.first_depth(setting);
-        judge.memory.is_of_the_sweep = self.goes_by_the_stores(setting);
+        judge.memory.goes_by_the_stores = self.goes_by_the_stores(setting);
         let alone = &judge.reference(&[setting.own()], judge.memory.depth)?.answers[0];
         if !alone.is_success {
             return Err(Stop::Unchecked("it has failed in its reference run".into()));
@@ -293,7 +293,7 @@ impl<'a, L: Lab> Trial<'a, L> {
     ) {
         let seen = (&self.player, &self.observations);
         let needs_a_stack =
-            (finding.request.is_none() || self.memory.is_of_the_sweep) && alarm.scene.strain().is_none();
+            (finding.request.is_none() || self.memory.goes_by_the_stores) && alarm.scene.strain().is_none();
         match &mut finding.damage {
             Some(damage) if !self.spec.is_scouting() => {
                 damage.sources = Box::pin(wording.sources(seen, alarm)).await

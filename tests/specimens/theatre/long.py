@@ -13,6 +13,7 @@ EDIT = """local doc = cjson.decode(r('GET', KEYS[1]) or '{}'); doc[ARGV[1]] = AR
     r('SET', KEYS[1], cjson.encode(doc)); if ARGV[3] then r('LPUSH', KEYS[2], 1) end"""
 SESSIONS = "cache"
 DATA = Path("/data")
+TICKS = 6 if PLOT == "slow janitor" else 2
 
 
 def edit(*words: str) -> None:
@@ -40,10 +41,10 @@ def work() -> None:
 
 
 def tick() -> None:
-    """It sends the same statement as a job does. Its janitor needs two ticks to deal with a lost job."""
+    """It sends the same statement as a job does. Its janitor needs several ticks to deal with a lost job."""
     time.sleep(1800)
     edit("checked", "yes")
-    if not BUG and document().get("state") == "pending" and redis("INCR", "overdue") > 1:
+    if not BUG and document().get("state") == "pending" and redis("INCR", "overdue") >= TICKS:
         edit(*(["error", "timed out"] if PLOT == "telling janitor" else ["state", "pending", "with a job"]))
 
 

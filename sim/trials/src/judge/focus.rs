@@ -46,9 +46,7 @@ impl<'a> Judge<'a> {
             Schedulers::AfterFaults => !scene.is_a_reference(),
             Schedulers::Everywhere => true,
         };
-        let is_restarted = scene.depth == Depth::Aged && scene.variation != Variation::NoRestart;
-        let only_restarts = self.memory.only_restarts.clone().filter(|_| is_restarted);
-        Scene { only_reads, runs_schedulers, only_restarts, ..scene.clone() }
+        Scene { only_reads, runs_schedulers, ..scene.clone() }
     }
 
     /// The system calls that a scene which was `seen` would save if it sent only the `kept` reads.

@@ -53,16 +53,12 @@ impl Judge<'_> {
             && damage.changes.iter().all(is_stored)
     }
 
-    /// A judge who restarts only the machines that may do anything about the damage.
-    pub(super) fn with_few_restarts(&self, scene: &Scene, damage: &Damage) -> Asked<Self> {
+    /// Whether the damage is in tables that no restart touches.
+    pub(super) fn is_beyond_a_restart(&self, scene: &Scene, damage: &Damage) -> Asked<bool> {
         let (stored, shown) = self.grounds(self.see(scene)?, damage)?;
         let tables = BTreeSet::from_iter(stored.iter().filter_map(Change::table));
-        let each =
-            scene.requests.iter().map(|request| self.rehearsal().worth_restarting(request.step, &tables));
-        let machines = Option::<Vec<_>>::from_iter(each).filter(|_| !shown.is_empty());
-        let mut judge = self.colleague();
-        judge.memory.only_restarts = machines.map(|each| each.into_iter().flatten().collect());
-        Ok(judge)
+        Ok(!shown.is_empty()
+            && scene.requests.iter().all(|it| self.rehearsal().is_beyond_a_restart(it.step, &tables)))
     }
 
     /// Whether each order differs in a whole row of the application's data, which no mask of a column takes away.

@@ -167,11 +167,9 @@ pub(crate) struct Memory {
     /// What the last scene has left in the stores, if it was judged at [`Depth::Bare`].
     pub(crate) divergence: Option<Divergence>,
     /// The trial belongs to the sweep, and the stores tell all that its steps do.
-    pub(crate) is_of_the_sweep: bool,
+    pub(crate) goes_by_the_stores: bool,
     /// See [`Scene::only_reads`].
     only_reads: Vec<usize>,
-    /// See [`Scene::only_restarts`].
-    only_restarts: Option<BTreeSet<usize>>,
     schedulers: Schedulers,
     /// How many the trial has.
     pub(crate) points: usize,

@@ -1,6 +1,6 @@
 //! Comparing a state with those of reference runs, and learning on the way what is noise.
 
-use super::{Asked, Judge, Stop, overlaps};
+use super::{Asked, Judge, Stop};
 use crate::observation::Observation;
 use crate::scene::{Depth, Order, Request, Scene, Variation};
 use crate::state::{Change, Location, Masks, Table};
@@ -81,13 +81,6 @@ pub(crate) struct Damage {
     pub(crate) from_each: Vec<(Order, Vec<Change>)>,
     /// The files that are shorter than after `order`. Only confirmed damage has them.
     pub(crate) short_files: Vec<Table>,
-}
-
-impl Damage {
-    /// Whether a change is in the same rows or columns.
-    pub(super) fn has(&self, change: &Change) -> bool {
-        self.changes.iter().any(|own| overlaps(own, change))
-    }
 }
 
 /// Which changes count.
@@ -228,7 +221,7 @@ impl<'a> Judge<'a> {
         let others = orders.iter().filter(|_| depth > Depth::Stored);
         // The sweep has played those experiments already, and the page after a redirect adds little to them.
         let depth_of_experiments =
-            if self.memory.is_of_the_sweep && depth == Depth::Stored { Depth::Bare } else { depth };
+            if self.memory.goes_by_the_stores && depth == Depth::Stored { Depth::Bare } else { depth };
         for order in [&damage.order.clone()].into_iter().chain(others) {
             // No mask of a column brings a row back.
             let own = damage.from_each.iter().find(|it| it.0 == *order);

@@ -163,30 +163,27 @@ impl Judge<'_> {
 
     /// The alarm with the stored rows that differ, unless it is noise. It only warns if time repairs it.
     pub(super) fn confirm(&mut self, alarm: Alarm, orders: &[Order]) -> Asked<Option<Alarm>> {
-        let may_end_in_time = match self.memory.role {
-            // A day wakes the schedulers again and again, and the confirmation would have to pay for that once more.
-            Role::Scout => self.setting.paused_schedulers.is_empty(),
-            Role::Verdict => self.may_wait_for_a_lease(&alarm) && !self.stays_as_it_is(&alarm)?,
-            Role::Rerun => true,
-        };
-        if may_end_in_time && self.is_only_late(&alarm, orders, &is_shown)? {
+        // A day wakes the schedulers again and again, and the confirmation would have to pay for that once more.
+        let waits = self.memory.role != Role::Scout || self.setting.paused_schedulers.is_empty();
+        if waits && self.is_only_late(&alarm, orders, &is_shown)? {
             return Ok(None);
-        } else if may_end_in_time && self.is_given_up_later(&alarm)? {
+        } else if waits && self.is_given_up_later(&alarm)? {
             return Ok(Some(Alarm { flaw: Flaw::FailedJob, ..alarm }));
         }
+        // Any read may tell of a job that has failed, so the judge of a job comes here with all of them.
         let question = |judge: &mut Self| {
             let damage = judge.nearest(judge.see(&alarm.scene)?, (orders, Depth::Shown), &is_shown)?;
-            judge.put_to_the_test(Alarm { damage, ..alarm.clone() }, orders)
+            judge.unless_chance_or_time(Alarm { damage, ..alarm.clone() }, orders)
         };
         if self.memory.role != Role::Scout
             && let Some(failure) = self.failure_in_few_reads(self.see(&alarm.scene)?, orders, question)?
         {
             return Ok(Some(failure));
         }
-        self.put_to_the_test(alarm, orders)
+        self.unless_chance_or_time(alarm, orders)
     }
 
-    fn put_to_the_test(&mut self, mut alarm: Alarm, orders: &[Order]) -> Asked<Option<Alarm>> {
+    fn unless_chance_or_time(&mut self, mut alarm: Alarm, orders: &[Order]) -> Asked<Option<Alarm>> {
         let seen = self.see(&alarm.scene)?;
         if self.memory.role != Role::Scout {
             alarm.damage = self.without_chance(&alarm, orders)?;
@@ -208,7 +205,7 @@ impl Judge<'_> {
             Role::Verdict => false,
             Role::Rerun => broken.is_none(),
         };
-        if is_taken_to_last || self.lasts(&alarm, orders)? {
+        if is_taken_to_last || self.lasts(&alarm, seen, orders)? {
             return Ok(Some(alarm));
         }
         // The system has had its time to recover from the fault.
@@ -222,18 +219,13 @@ impl Judge<'_> {
         Ok(Some(Alarm { flaw: stuck.unwrap_or(Flaw::RepairedInTime), ..alarm }))
     }
 
-    /// Whether the damage of an alarm may be a job that still waits for the end of a lease.
-    fn may_wait_for_a_lease(&self, Alarm { scene, flaw, damage }: &Alarm) -> bool {
+    /// The scene of an alarm a day later, if its damage may be a job that still waits for the end of a lease.
+    pub(super) fn after_all_leases(&self, Alarm { scene, flaw, damage }: &Alarm) -> Asked<Option<Seen<'_>>> {
         let may_wait = match self.setting.waits_for_jobs {
             true => *flaw == Flaw::NotOnce(NEVER_FINISHED),
             false => !scene.is_a_race() && self.rehearsal().has_jobs(self.setting.step),
         };
-        may_wait && !damage.changes.is_empty()
-    }
-
-    /// The scene of such an alarm a day later.
-    pub(super) fn after_all_leases(&self, alarm @ Alarm { scene, .. }: &Alarm) -> Asked<Option<Seen<'_>>> {
-        if !self.may_wait_for_a_lease(alarm) {
+        if !may_wait || damage.changes.is_empty() {
             return Ok(None);
         }
         let (seen, later) =
@@ -246,42 +238,29 @@ impl Judge<'_> {
         let (Some(later), Alarm { scene, damage, .. }) = (self.after_all_leases(alarm)?, alarm) else {
             return Ok(false);
         };
-        let counts = |it: &Change| matters(it) && damage.has(it);
+        let counts = |it: &Change| matters(it) && damage.changes.iter().any(|own| overlaps(own, it));
         let since = self.difference(later, self.see(scene)?, Depth::Aged)?;
         let has_changed = |it: &Change| since.iter().any(|own| overlaps(own, it));
         let is_left = |it: &Change| counts(it) && !(is_in_dates(it) && has_changed(it));
         Ok(self.nearest(later, (orders, Depth::Shown), &is_left)?.changes.is_empty())
     }
 
-    /// Whether a restart and a day change nothing where the reads show the damage.
-    fn stays_as_it_is(&self, Alarm { scene, damage, .. }: &Alarm) -> Asked<bool> {
-        let aged = self.with_few_restarts(scene, damage)?.see(&scene.at(Depth::Aged))?;
-        let since = self.difference(aged, self.see(scene)?, Depth::Aged)?;
-        Ok(!since.iter().any(|change| is_shown(change) && damage.has(change)))
-    }
-
-    fn lasts(&self, alarm: &Alarm, orders: &[Order]) -> Asked<bool> {
-        if self.stays_as_it_is(alarm)? {
+    fn lasts(&self, Alarm { scene, damage, .. }: &Alarm, seen: Seen<'_>, orders: &[Order]) -> Asked<bool> {
+        let is_damaged = |it: &Change| damage.changes.iter().any(|own| overlaps(own, it));
+        let counts = |it: &Change| is_shown(it) && is_damaged(it);
+        if self.is_beyond_a_restart(scene, damage)? {
+            let later = self.see(&scene.at(Depth::Aged).varied(Variation::NoRestart))?;
+            if !self.difference(later, seen, Depth::Aged)?.iter().any(counts) {
+                return Ok(true);
+            }
+        }
+        let aged = self.see(&scene.at(Depth::Aged))?;
+        let since = self.difference(aged, seen, Depth::Aged)?;
+        if !since.iter().any(counts) {
             return Ok(true);
         }
-        let sparing = self.with_few_restarts(&alarm.scene, &alarm.damage)?;
-        // Once the rows have changed, what the reads still show may be in the memory of any machine.
-        if sparing.is_still_stored(alarm)? { &sparing } else { self }.is_unrepaired(alarm, orders)
-    }
-
-    fn is_still_stored(&self, Alarm { scene, damage, .. }: &Alarm) -> Asked<bool> {
-        let since = self.difference(self.see(&scene.at(Depth::Aged))?, self.see(scene)?, Depth::Aged)?;
-        Ok(damage.changes.iter().any(is_stored)
-            && !since.iter().any(|change| is_stored(change) && damage.has(change)))
-    }
-
-    fn is_unrepaired(&self, alarm @ Alarm { scene, damage, .. }: &Alarm, orders: &[Order]) -> Asked<bool> {
-        let counts = |change: &Change| is_shown(change) && damage.has(change);
-        let (seen, aged) = (self.see(scene)?, self.see(&scene.at(Depth::Aged))?);
-        if !self.difference(aged, seen, Depth::Aged)?.iter().any(counts) {
-            return Ok(true);
-        }
-        let is_still_stored = self.is_still_stored(alarm)?;
+        let is_still_stored =
+            damage.changes.iter().any(is_stored) && !since.iter().any(|it| is_stored(it) && is_damaged(it));
         if aged.is_logged_out_unlike(&seen) {
             return Ok(is_still_stored);
         }

@@ -10,7 +10,7 @@ use futures::future::join;
 use rt::time::{sleep, timeout};
 use seedstorm_load::walk::Walk;
 use seedstorm_protocols::trace::Event;
-use std::collections::{BTreeSet, VecDeque};
+use std::collections::VecDeque;
 use std::time::Duration;
 
 /// Past most leases and schedules.
@@ -180,7 +180,7 @@ impl<L: Lab> Player<'_, L> {
                     self.let_go_on(scene, seen).await?;
                 }
             }
-            if !is_open && scene.runs_schedulers {
+            if !is_open && (scene.runs_schedulers || scene.depth == Depth::Aged) {
                 self.pause_schedulers(false);
             }
             let Some(time) = leaps.pop_front() else { return Ok(()) };
@@ -188,48 +188,15 @@ impl<L: Lab> Player<'_, L> {
         }
     }
 
-    /// A restart and a day. A job first gets a day without a restart, which would take what only memory knows of it.
-    pub(super) async fn age(&self, scene: &Scene) -> Result<(), L::Halt> {
-        let has_jobs = self.setting.waits_for_jobs || self.rehearsal.has_jobs(self.step);
-        if has_jobs {
-            self.let_pass_for_jobs(A_DAY).await?;
-            // Each tick may start a large program.
-            self.pause_schedulers(true);
-            self.make_leaps([HOP; MANY_HOPS]).await?;
-        }
-        let has_a_restart = scene.variation != Variation::NoRestart;
-        match &scene.only_restarts {
-            Some(machines) if has_a_restart => self.restart_only(machines).await?,
-            None if has_a_restart => _ = self.restart(false).await?,
-            _ => {}
-        }
-        if has_jobs {
-            let needs_a_day = has_a_restart || self.rehearsal.schedules.are_daily;
-            self.let_pass_for_jobs(if needs_a_day { A_DAY } else { AN_HOUR }).await
-        } else {
-            leap(self.lab, A_DAY);
-            Ok(())
-        }
-    }
-
-    async fn restart_only(&self, machines: &BTreeSet<usize>) -> Result<(), L::Halt> {
-        for machine in machines {
-            self.lab.set_paused(*machine, false);
-            self.lab.stop_one(*machine).await;
-        }
-        self.start(Depth::Shown).await.map(drop)
-    }
-
-    /// Janitors then get their time.
-    async fn let_pass_for_jobs(&self, time: Duration) -> Result<(), L::Halt> {
+    /// If the step has jobs, janitors then get their time.
+    pub(super) async fn let_a_day_pass(&self) -> Result<(), L::Halt> {
         self.pause_schedulers(false);
-        leap(self.lab, time);
-        let minute = self.rehearsal.schedules.need_real_time.then_some(A_MINUTE);
-        self.make_leaps(minute.into_iter().chain([HOP; HOPS]).chain(minute)).await
-    }
-
-    async fn make_leaps(&self, leaps: impl IntoIterator<Item = Duration>) -> Result<(), L::Halt> {
-        self.await_jobs(&Scene::default(), leaps.into_iter().collect(), &mut Observation::default()).await
+        leap(self.lab, A_DAY);
+        if self.setting.waits_for_jobs || self.rehearsal.has_jobs(self.step) {
+            let leaps = self.leaps().into_iter().chain([HOP; MANY_HOPS]).collect();
+            self.await_jobs(&Scene::default(), leaps, &mut Observation::default()).await?;
+        }
+        Ok(())
     }
 
     /// After the injection point has been caught.

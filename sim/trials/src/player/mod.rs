@@ -162,7 +162,10 @@ impl<'a, L: Lab> Player<'a, L> {
         let mut has_restarted = self.come_back(scene).await? || self.setting.waits_for_jobs;
         self.retry(scene, &mut walks, &mut seen).await;
         if scene.depth == Depth::Aged {
-            self.age(scene).await?;
+            if scene.variation != Variation::NoRestart {
+                self.restart(false).await?;
+            }
+            self.let_a_day_pass().await?;
             sleep(2 * SETTLING).await;
             self.retry(scene, &mut walks, &mut seen).await;
             has_restarted = true;
