@@ -3,7 +3,7 @@
 use crate::jobs::is_a_worker;
 use crate::lab::Asset;
 use crate::observation::Answer;
-use crate::rehearsal::{Effect, Footprint, Rehearsal, StepProfile, Touch};
+use crate::rehearsal::{ANY_TABLE, Effect, Footprint, Rehearsal, StepProfile, Touch, bare};
 use seedstorm_load::walk::Walk;
 use seedstorm_protocols::pattern::without_numbers;
 use seedstorm_protocols::trace::{Cause, Event, Peer};
@@ -14,23 +14,40 @@ const MOST_SUSPECTS: usize = 2;
 /// Fewer pages that write files may each do so on purpose, as a counter of downloads does.
 const MANY_PAGES: usize = 6;
 
-/// What a worker changes while a read waits for it belongs to the last command.
+/// The changes during a read that workers have made. A page may meanwhile write its session or fill a cache.
+fn changes_of_workers(all: &Rehearsal, read: &StepProfile) -> Footprint {
+    let may_write = |event: &&Event| {
+        let said = &event.statement;
+        !said.writes.is_empty() || said.is_opaque || said.calls_a_function || all.is_in_a_journal(event)
+    };
+    let is_by_a_worker = |event: &Event| is_a_worker(event.actor, &read.own, &all.fronts);
+    let are_by_workers = |events: Vec<&Event>| !events.is_empty() && events.into_iter().all(is_by_a_worker);
+    if are_by_workers(read.own.iter().filter(may_write).collect()) {
+        return read.changes.clone();
+    }
+    let changes_it = |event: &Event, asset: &Asset| match asset {
+        Asset::File(machine, path) => event.actor == *machine && event.file() == Some(path),
+        Asset::Table(_, own) | Asset::Keys(_, own) => {
+            let is_it = |name: &String| [own, bare(own), ANY_TABLE].contains(&name.as_str());
+            event.statement.is_opaque || event.statement.writes.iter().any(is_it)
+        }
+    };
+    let is_theirs = |(asset, _): &&(Asset, Touch)| {
+        are_by_workers(read.own.iter().filter(|event| changes_it(event, asset)).collect())
+    };
+    read.changes.iter().filter(is_theirs).cloned().collect()
+}
+
+/// What a worker changes during a read belongs to the last command.
 fn credit_the_jobs(all: &mut Rehearsal) {
     let mut command = None;
     for number in 0..all.profiles.len() {
         let profile = &all.profiles[number];
-        let may_write = |it: &&Event| {
-            let said = &it.statement;
-            !said.writes.is_empty() || said.is_opaque || said.calls_a_function || all.is_in_a_journal(it)
-        };
-        let mut writers = profile.own.iter().filter(may_write).map(|it| it.actor).peekable();
         if !profile.is_safe || profile.redirects() {
             command = Some(number);
-        } else if let Some(command) = command
-            && writers.peek().is_some()
-            && writers.all(|it| is_a_worker(it, &profile.own, &all.fronts))
-        {
-            let changes = std::mem::take(&mut all.profiles[number].changes);
+        } else if let Some(command) = command {
+            let changes = changes_of_workers(all, profile);
+            all.profiles[number].changes.retain(|change| !changes.contains(change));
             all.profiles[command].late_changes.extend(changes);
         }
     }
@@ -202,6 +219,31 @@ fn by_its_changes(all: &Rehearsal, profile: &StepProfile, answer: &Answer) -> (E
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::fixtures::{DATABASE, REDIS, WEB, WORKER, rehearsal, step_that_adds_to, write};
+
+    #[test]
+    fn a_page_keeps_only_its_own_changes_if_a_job_happens_to_run_meanwhile() {
+        let thumbnail =
+            Event { peer: Peer::File("/data/small.png".into()), ..write(WORKER, DATABASE, "none") };
+        let of_the_job =
+            [Asset::Table(DATABASE, "public.pictures".into()), Asset::File(WORKER, "/data/small.png".into())];
+        let of_the_page = [Asset::Keys(REDIS, "session".into()), Asset::Table(DATABASE, "log".into())];
+        let added =
+            |assets: &[Asset]| Footprint::from_iter(assets.iter().map(|asset| (asset.clone(), Touch::Added)));
+        let own = vec![
+            write(WEB, REDIS, "session"),
+            write(WEB, DATABASE, "log"),
+            write(WORKER, DATABASE, "log"),
+            write(WORKER, DATABASE, "pictures"),
+            thumbnail,
+        ];
+        let changes = &added(&of_the_job) | &added(&of_the_page);
+        let page = StepProfile { is_safe: true, own, changes, ..StepProfile::default() };
+        let mut all = rehearsal(vec![step_that_adds_to("uploads"), page]);
+        credit_the_jobs(&mut all);
+        assert!(all.profiles[0].late_changes == added(&of_the_job));
+        assert!(all.profiles[1].changes == added(&of_the_page));
+    }
 
     #[test]
     fn a_page_with_a_directory_of_its_own_writes_data() {
