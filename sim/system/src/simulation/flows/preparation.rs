@@ -188,7 +188,7 @@ impl SimulatedLab<'_> {
         let (mut stand_ins, is_refused) = (Secrets::default(), Cell::new(false));
         let may_end =
             std::env::var(ONLY_ONCE).map(|all| all.lines().for_each(|it| stand_ins.insert(it))).is_ok();
-        // A dry run has to count the trials that a campaign would.
+        // A dry run counts the trials, so it must not credit a step with all that a store has held before.
         let is_a_dry_run = self.context.listener.is_some() && !may_end;
         let known = if is_a_dry_run { seedstorm_trials::find_stores(self).await } else { Default::default() };
         let began = self.context.listener.map(|_| wall_time());
