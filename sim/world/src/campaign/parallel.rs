@@ -25,7 +25,8 @@ pub fn in_parallel<S: Send, T: Send>(
     in_parallel_while(jobs, numbers, state, until_all_are_done, done)
 }
 
-/// The same until a thread's `work` gives `None`: that thread takes no more.
+/// The same until a thread's `work` gives `None`: that thread takes no more. A thread goes on only when `done` has
+/// had its result, so what `done` decides holds for that thread's next `work`.
 pub fn in_parallel_while<S: Send, T: Send>(
     jobs: usize,
     numbers: Range<u64>,
@@ -37,13 +38,14 @@ pub fn in_parallel_while<S: Send, T: Send>(
     let (next, count) = (AtomicU64::new(0), numbers.end.saturating_sub(numbers.start));
     let jobs = u64::try_from(jobs.max(1)).unwrap_or(u64::MAX).min(count);
     let (sender, results) = mpsc::channel();
-    let one = |sender: mpsc::Sender<T>| {
+    let one = |sender: mpsc::Sender<(T, mpsc::Sender<()>)>| {
         let mut state = state();
         loop {
             let place = next.fetch_add(1, Ordering::Relaxed);
             let result = if place < count { work(&mut state, numbers.start + place) } else { None };
             let Some(result) = result else { return state };
-            if sender.send(result).is_err() {
+            let (receipt, received) = mpsc::channel();
+            if sender.send((result, receipt)).is_err() || received.recv().is_err() {
                 return state;
             }
         }
@@ -55,7 +57,11 @@ pub fn in_parallel_while<S: Send, T: Send>(
         };
         let threads: Vec<_> = (0..jobs).map(begin).collect();
         drop(sender);
-        results.into_iter().for_each(&mut done);
+        for (result, receipt) in results {
+            done(result);
+            // Its thread waits for this, so it cannot be gone.
+            let _ = receipt.send(());
+        }
         let state = |thread: std::thread::ScopedJoinHandle<'_, S>| {
             thread.join().unwrap_or_else(|panic| std::panic::resume_unwind(panic))
         };
@@ -66,6 +72,27 @@ pub fn in_parallel_while<S: Send, T: Send>(
 #[cfg(test)]
 mod tests {
     use super::*;
+    use std::sync::atomic::AtomicBool;
+    use std::time::Duration;
+
+    #[test]
+    fn no_work_follows_a_result_that_ends_it_however_late_that_is_looked_at() {
+        let (has_ended, mut done) = (AtomicBool::new(false), Vec::new());
+        let work = |(): &mut (), number| (!has_ended.load(Ordering::Relaxed)).then_some(number);
+        let take = |number| {
+            std::thread::sleep(Duration::from_millis(5));
+            has_ended.store(number >= 3, Ordering::Relaxed);
+            done.push(number);
+        };
+        in_parallel_while(1, 0..25, || (), work, take);
+        assert_eq!(done, [0, 1, 2, 3]);
+    }
+
+    #[test]
+    fn a_panic_over_a_result_leaves_no_thread_waiting() {
+        let run = || in_parallel(3, 0..u64::MAX, || (), |(), number| number, |_| panic!("no room for it"));
+        assert!(std::panic::catch_unwind(run).is_err());
+    }
 
     #[test]
     fn the_last_numbers_are_the_last() {
