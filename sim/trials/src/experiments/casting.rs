@@ -6,7 +6,7 @@ use crate::observation::Answer;
 use crate::rehearsal::{ANY_TABLE, Effect, Footprint, Rehearsal, StepProfile, Touch, bare};
 use seedstorm_load::walk::Walk;
 use seedstorm_protocols::pattern::without_numbers;
-use seedstorm_protocols::trace::{Cause, Event, Peer};
+use seedstorm_protocols::trace::{Act, Cause, Event, Peer};
 use std::collections::BTreeSet;
 
 /// So many pages are put on trial for a change that none of them can be shown to make. Short replies come first.
@@ -201,9 +201,20 @@ fn by_its_changes(all: &Rehearsal, profile: &StepProfile, answer: &Answer) -> (E
         !all.bookkeeping.iter().any(|(it, _)| it.name() == table)
             && !all.caches.iter().any(|it| it.name() == table)
     };
+    // SQLite's statements are not heard. A write that no row accounts for may have changed a definition.
+    let is_unexplained = |event: &Event| {
+        let is_a_table_there =
+            |asset: &Asset| matches!(asset, Asset::Table(machine, _) if *machine == event.actor);
+        event.act == Act::Write
+            && all.sqlite_of(event).is_some()
+            && all.is_in_a_data_file(event)
+            && !profile.changes.iter().any(|(asset, _)| is_a_table_there(asset))
+    };
     // It has tried to write, or nobody can tell.
     let is_doubtful = |it: &&Event| {
-        it.statement.is_opaque || is_with_a_store(it) && it.statement.writes.iter().any(is_kept)
+        it.statement.is_opaque
+            || is_unexplained(it)
+            || is_with_a_store(it) && it.statement.writes.iter().any(is_kept)
     };
     let has_stores = !all.stores.accounts.is_empty() || !all.stores.sqlite.is_empty();
     let has_files = all.profiles.iter().any(|it| all.data_changes(it).next().is_some());
@@ -219,7 +230,8 @@ fn by_its_changes(all: &Rehearsal, profile: &StepProfile, answer: &Answer) -> (E
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::fixtures::{DATABASE, REDIS, WEB, WORKER, rehearsal, step_that_adds_to, write};
+    use crate::fixtures::{DATABASE, REDIS, WEB, WORKER, event, rehearsal, step_that_adds_to, write};
+    use seedstorm_load::walk::Reply;
 
     #[test]
     fn a_page_keeps_only_its_own_changes_if_a_job_happens_to_run_meanwhile() {
@@ -243,6 +255,30 @@ mod tests {
         credit_the_jobs(&mut all);
         assert!(all.profiles[0].late_changes == added(&of_the_job));
         assert!(all.profiles[1].changes == added(&of_the_page));
+    }
+
+    #[test]
+    fn a_command_that_writes_to_sqlite_is_no_read_even_if_no_row_changes() {
+        let sessions = (Asset::Table(WEB, "sessions".into()), Touch::Added);
+        let role = |file: &str, act, changes: &[(Asset, Touch)]| {
+            let event = Event { peer: Peer::File(file.into()), act, ..event(WEB, WEB, Default::default()) };
+            let changes = changes.iter().cloned().collect();
+            let command = StepProfile { own: vec![event], changes, ..StepProfile::default() };
+            let mut all = Rehearsal { bookkeeping: [sessions.clone()].into(), ..Rehearsal::default() };
+            all.stores.sqlite.insert((WEB, "/app.db".into()));
+            let page = Reply { status: Some(200), body: r#"{"a": 1}"#.into(), ..Reply::default() };
+            by_its_changes(&all, &command, &Answer::of(Some(page), [0; 2]))
+        };
+        let (is_a_read, is_no_read) = ((Effect::Unknown, true), (Effect::Unknown, false));
+        for file in ["/app.db-journal", "/app.db-wal", "/app.db"] {
+            assert!(role(file, Act::Write, &[]) == is_no_read, "{file}");
+            assert!(role(file, Act::Write, std::slice::from_ref(&sessions)) == is_a_read, "{file}");
+        }
+        // A connection that only reads takes locks, makes an empty log, and keeps the index.
+        for (file, act) in [("/app.db", Act::Lock), ("/app.db-wal", Act::Change), ("/app.db-shm", Act::Write)]
+        {
+            assert!(role(file, act, &[]) == is_a_read, "{file}");
+        }
     }
 
     #[test]
