@@ -29,11 +29,15 @@ fn changes_of_workers(all: &Rehearsal, read: &StepProfile) -> Footprint {
         Asset::File(machine, path) => event.actor == *machine && event.file() == Some(path),
         Asset::Table(_, own) | Asset::Keys(_, own) => {
             let is_it = |name: &String| [own, bare(own), ANY_TABLE].contains(&name.as_str());
-            event.statement.is_opaque || event.statement.writes.iter().any(is_it)
+            let is_with_its_store =
+                matches!(event.peer, Peer::Server(server, _) if server == asset.machine());
+            let may_reach_it = is_with_its_store || !is_by_a_worker(event);
+            event.statement.is_opaque && may_reach_it || event.statement.writes.iter().any(is_it)
         }
     };
+    // It takes time to read the stores, so they may already show the first events after the reply.
     let is_theirs = |(asset, _): &&(Asset, Touch)| {
-        are_by_workers(read.own.iter().filter(|event| changes_it(event, asset)).collect())
+        are_by_workers(read.own.iter().chain(&read.late).filter(|event| changes_it(event, asset)).collect())
     };
     read.changes.iter().filter(is_theirs).cloned().collect()
 }
@@ -232,6 +236,7 @@ mod tests {
     use super::*;
     use crate::fixtures::{DATABASE, REDIS, WEB, WORKER, event, rehearsal, step_that_adds_to, write};
     use seedstorm_load::walk::Reply;
+    use seedstorm_protocols::Statement;
 
     #[test]
     fn a_page_keeps_only_its_own_changes_if_a_job_happens_to_run_meanwhile() {
@@ -255,6 +260,26 @@ mod tests {
         credit_the_jobs(&mut all);
         assert!(all.profiles[0].late_changes == added(&of_the_job));
         assert!(all.profiles[1].changes == added(&of_the_page));
+    }
+
+    #[test]
+    fn a_worker_has_to_touch_the_store_of_a_change_but_may_do_so_while_that_is_read() {
+        let count = Statement { calls_a_function: true, ..Statement::default() };
+        let unheard = |server| event(WORKER, server, Statement { is_opaque: true, ..Statement::default() });
+        let is_the_job_s = |own: Vec<Event>, late: Vec<Event>| {
+            let own = [vec![event(WEB, DATABASE, count.clone())], own].concat();
+            let changes = [(Asset::Table(DATABASE, "pictures".into()), Touch::Added)].into();
+            let page = StepProfile { is_safe: true, own, late, changes, ..StepProfile::default() };
+            !changes_of_workers(&rehearsal(Vec::new()), &page).is_empty()
+        };
+        assert!(is_the_job_s(vec![], vec![write(WORKER, DATABASE, "pictures")]));
+        assert!(is_the_job_s(vec![unheard(DATABASE)], vec![]));
+        assert!(!is_the_job_s(vec![unheard(REDIS)], vec![]));
+        assert!(!is_the_job_s(vec![], vec![write(WEB, DATABASE, "pictures")]));
+        assert!(!is_the_job_s(
+            vec![write(WEB, DATABASE, "pictures")],
+            vec![write(WORKER, DATABASE, "pictures")]
+        ));
     }
 
     #[test]
