@@ -9,9 +9,9 @@ use crate::system::Load;
 use check::history::Outcome;
 use reports::model::SeedVerdict;
 use reports::record::RunRecord;
-use seedstorm::PlanError;
 use seedstorm::plan::shortcuts::KEPT_DISKS;
-use seedstorm::scenario::{Keep, Trial};
+use seedstorm::scenario::{Choice, Keep, Scenario, Trial};
+use seedstorm::{Plan, PlanError};
 use seedstorm_workloads::flows::Reply;
 use seedstorm_workloads::{Client, Run};
 use std::collections::BTreeSet;
@@ -80,7 +80,8 @@ impl SystemScenario {
         run: Duration,
     ) -> Option<String> {
         self.search.survey_of_its_agenda()?;
-        let agenda = self.search.agenda(&Survey { subjects, ..Survey::default() });
+        let survey = Survey { subjects, ..Survey::default() };
+        let agenda = self.search.agenda(&survey);
         let sweep = Vec::from_iter(agenda.items.iter().filter(|it| it.is_of_the_sweep));
         let aims = sweep.iter().map(|it| it.aims).sum::<u64>();
         let each = rehearsals.checked_div(steps as u32).filter(|_| aims > 0)?;
@@ -95,11 +96,27 @@ impl SystemScenario {
         } else {
             ""
         };
+        let second_pass =
+            match self.search.grid(&survey).trials().filter(|cell| !cell.is_of_the_sweep).count() {
+                0 => String::new(),
+                more => format!(" With --for, a second pass follows, which has up to {more} more."),
+            };
         Some(format!(
             "The sweep has up to {} trials with about {aims} injection points. `seedstorm test` runs it, in roughly {time} on one \
-             core, and longer if it finds failures.{remedy}",
+             core, and longer if it finds failures.{remedy}{second_pass}",
             sweep.len()
         ))
+    }
+
+    /// It boots as the survey does from which a campaign has its trials. In another history, a job might end during
+    /// another page, and the sweep would have other trials.
+    fn plan_of_a_dry_run(&self) -> Plan {
+        if let Some(survey) = self.search.survey_of_its_agenda() {
+            return Plan { faults: Vec::new(), ..self.plan(survey, Choice::default()) };
+        }
+        let mut plan = self.system.calm(0);
+        plan.knobs.extend(self.system.faults.has_surveys().then(|| (KEPT_DISKS.name.to_owned(), 1)));
+        plan
     }
 
     /// Runs without faults until each request was sent, and gives `show` a line for each. It makes the disks that a
@@ -123,9 +140,7 @@ impl SystemScenario {
             Ok::<_, PlanError>((outcome.result.record(), rests_on_kept_disks))
         };
         let works = |record: &RunRecord| record.violations().next().is_none() && record.no_result.is_none();
-        let mut plan = self.system.calm(0);
-        plan.knobs.extend(self.system.faults.has_surveys().then(|| (KEPT_DISKS.name.to_owned(), 1)));
-        let (mut record, rests_on_kept_disks) = run(plan)?;
+        let (mut record, rests_on_kept_disks) = run(self.plan_of_a_dry_run())?;
         if !rests_on_kept_disks || works(&record) || std::env::var_os(crate::visit::ONLY_ONCE).is_some() {
             let may_have_lost_data = rests_on_kept_disks && !record.warnings.is_empty();
             record.omissions.extend(may_have_lost_data.then(|| ONLY_ON_DISK.to_owned()));

@@ -169,9 +169,9 @@ impl Host for Context {
             .get(ON_TRIAL.name)
             .and_then(|it| self.system.flows().find(|load| load.index as u64 + 1 == *it))
         {
+            _ if self.listener.is_some() => Errand::DryRun,
             Some(load) => Errand::Trial(load.index),
             None if self.shared.is_served.get().is_some() => Errand::Serve,
-            None if self.listener.is_some() => Errand::DryRun,
             None => Errand::Faults,
         }
     }

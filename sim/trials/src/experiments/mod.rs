@@ -84,9 +84,9 @@ pub async fn rehearse(
     known: StoreLocations,
     tell: impl Fn(usize, Option<&Reply>),
 ) -> Rehearsal {
-    let rehearsed =
-        async { Ok::<_, StoreLocations>(experiment(lab, visit(lab, known, false, tell).await?).await) };
-    Box::pin(rehearsed).await.unwrap_or_default()
+    // Only a visit that may begin again gives an error.
+    let Ok(visit) = Box::pin(visit(lab, known, false, tell)).await else { return Rehearsal::default() };
+    Box::pin(experiment(lab, visit)).await
 }
 
 /// The visit before any experiment.

@@ -206,11 +206,9 @@ impl SimulatedLab<'_> {
                 self.context.show(EXPERIMENTS);
             }
         });
-        if !may_end {
-            return Some(rehearsal.await);
-        }
+        // A fork is watched in this way too, so a dry run has the history of a campaign's rehearsal.
         rt::select! {
-            () = until(|| is_refused.get()) => None,
+            () = until(|| may_end && is_refused.get()) => None,
             rehearsal = rehearsal => Some(rehearsal),
         }
     }

@@ -3,8 +3,10 @@
 import contextlib
 import json
 import os
+import random
 import sqlite3
 import sys
+import time
 from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
 
 BUG = sys.argv[1]
@@ -41,6 +43,8 @@ class Handler(BaseHTTPRequestHandler):
             if BUG == "idle-write" and self.path == "/":
                 db.execute("INSERT INTO log VALUES ('for a moment')")
                 db.execute("DELETE FROM log WHERE name = 'for a moment'")
+            if BUG == "moody" and random.Random(time.time_ns()).random() < 0.3:
+                db.execute("INSERT INTO log VALUES ('by chance')")
             if self.path == "/":
                 self.answer({"message": messages.pop() if messages else "none"})
             elif self.path == "/a" and BUG == "lost-update":

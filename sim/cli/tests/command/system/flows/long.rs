@@ -80,10 +80,21 @@ fn a_dry_run_counts_the_same_trials_if_it_first_meets_a_store_in_a_read() {
     let sandbox = application("idle-write", "interruptions", false);
     let visit = sandbox.read("visit.toml").replacen("[[flow]]\n", "[[flow]]\n[[flow.step]]\npath = '/'\n", 1);
     sandbox.write("visit.toml", visit);
+    let dry_run = assert_one_count(&sandbox);
+    assert!(dry_run.contains("Of 18 steps, 8 change data"), "{dry_run}");
+}
+
+#[test]
+fn a_dry_run_counts_the_same_trials_if_the_moment_decides_which_pages_write() {
+    assert_one_count(&application("moody", "interruptions", false));
+}
+
+/// Gives the screen of the dry run.
+fn assert_one_count(sandbox: &Sandbox) -> String {
     let dry_run = sandbox.line("test --dry-run", 0);
-    sandbox.sweep("test --jobs 1", 0);
+    sandbox.sweep("test --jobs 1 --seeds 1", 0);
     let cells = sandbox.report("out/report.json").simulation.unwrap().record().grid.cells;
     let trials = cells.iter().filter(|cell| cell.is_of_the_sweep).count();
-    assert!(dry_run.contains("Of 18 steps, 8 change data"), "{dry_run}");
     assert!(dry_run.contains(&format!("The sweep has up to {trials} trials")), "{trials}: {dry_run}");
+    dry_run
 }
