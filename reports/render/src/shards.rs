@@ -6,7 +6,7 @@
 pub use crate::model::Shard;
 use crate::model::{BuildInfo, MemoryUse, Report, SCHEMA_VERSION, SeedResult, SimulationReport};
 use crate::record::{Signature, Warning};
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use thiserror::Error;
 
 impl Shard {
@@ -56,7 +56,24 @@ pub fn merge(reports: Vec<(String, Report)>, kept: usize) -> Result<Report, Merg
         let (one, other, number) = (&pair[0].name, &pair[1].name, pair[0].shard.number);
         return Err(MergeError(format!("{one} and {other} overlap: both are shard {number}")));
     }
+    no_seed_twice(&parts)?;
     Ok(merged(parts, kept))
+}
+
+/// Shards that have seen a visit do different things divide its trials differently.
+fn no_seed_twice(parts: &[Part]) -> Result<(), MergeError> {
+    let mut owners = BTreeMap::new();
+    for Part { name, simulation, .. } in parts {
+        for SeedResult { seed, .. } in &simulation.seeds {
+            if let Some(other) = owners.insert(seed, name) {
+                return Err(MergeError(format!(
+                    "{other} and {name} overlap: both have run seed {seed}. Give all shards the same version of \
+                     Seedstorm, and the same programs and variables"
+                )));
+            }
+        }
+    }
+    Ok(())
 }
 
 fn part((name, mut report): (String, Report)) -> Result<Part, MergeError> {
@@ -73,7 +90,9 @@ fn part((name, mut report): (String, Report)) -> Result<Part, MergeError> {
             "does not record its commit: set SEEDSTORM_COMMIT when the program runs outside its git checkout";
         return Err(MergeError(format!("{name} {reason}")));
     }
-    let is_stray = |seed: &u64| !shard.holds(seed.wrapping_sub(simulation.first_seed));
+    // Trials are divided by their steps, which only a run knows.
+    let has_trials = !simulation.record().grid.is_empty();
+    let is_stray = |seed: &u64| !has_trials && !shard.holds(seed.wrapping_sub(simulation.first_seed));
     if let Some(seed) = simulation.seeds.iter().map(|result| result.seed).find(is_stray) {
         return Err(MergeError(format!("{name} contains seed {seed}, which belongs to another shard")));
     }
@@ -341,6 +360,22 @@ mod tests {
         assert_eq!(said(&[(1, 2), (1, 2)]), "1.json and 1.json overlap: both are shard 1");
         assert!(said(&[(1, 2), (2, 3)]).contains("the number of shards is 2 in the first and 3"));
         assert_eq!(said(&[]), "there is nothing to merge");
+    }
+
+    #[test]
+    fn shards_with_trials_may_trade_seeds_but_not_share_one() {
+        let with_first_seeds = |firsts: [u64; 2]| {
+            let mut reports = named(&[(1, 2), (2, 2)]);
+            for ((_, report), first) in reports.iter_mut().zip(firsts) {
+                let simulation = report.simulation.as_mut().unwrap();
+                simulation.amend(|record| record.grid.kinds = vec!["race".into()]);
+                simulation.seeds[0].seed = first;
+            }
+            merge(reports, KEPT)
+        };
+        assert!(with_first_seeds([FIRST + 1, FIRST]).is_ok());
+        let said = with_first_seeds([FIRST, FIRST]).unwrap_err().to_string();
+        assert!(said.contains("both have run seed 100"), "{said}");
     }
 
     #[test]

@@ -7,6 +7,7 @@ use crate::scenario::{Agenda, Item};
 use crate::stuck::Patience;
 use parking_lot::Mutex;
 use reports::record::{Cell, Grid, Outcome, Swept};
+use reports::shards::Shard;
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::atomic::Ordering;
 
@@ -57,6 +58,23 @@ impl Progress {
         self.owners.extend(step(&seed).map(|step| (step, job)));
         Some(seed)
     }
+}
+
+/// For each trial, the seed whose shard runs it. A shard gets as many trials of each pass as it would by their own seeds,
+/// but of few steps, since the trials of a step share their reference runs.
+fn seeds_for_sharding(items: &[Item], shard: Shard) -> BTreeMap<u64, u64> {
+    let mut dealt = BTreeMap::new();
+    for is_of_the_sweep in [true, false] {
+        let is_in_the_pass = |item: &&Item| {
+            item.is_of_the_sweep == is_of_the_sweep && shard.seeds.is_none_or(|all| item.seed < all)
+        };
+        let mut trials = Vec::from_iter(items.iter().filter(is_in_the_pass));
+        let mut seeds = Vec::from_iter(trials.iter().map(|trial| trial.seed));
+        trials.sort_by_key(|trial| trial.step);
+        seeds.sort_by_key(|seed| seed % shard.of);
+        dealt.extend(trials.iter().map(|trial| trial.seed).zip(seeds));
+    }
+    dealt
 }
 
 impl SweepOptions {
@@ -135,6 +153,8 @@ impl Campaign<'_> {
         self.deal(patience, (0..others as u64, |number| number), work, take);
         let Agenda { items, has_more } =
             options.scenario.scenario.agenda(&self.surveys.findings(last).unwrap_or_default());
+        let dealt = options.shard.map(|shard| seeds_for_sharding(&items, shard)).unwrap_or_default();
+        let is_own = |seed: &u64, most: u64| is_own(dealt.get(seed).unwrap_or(seed), most);
         // A shard that has no part in the sweep, or a state that has been through it, runs its number of seeds.
         let is_done = |it: &Item| self.wishes.earlier.as_ref().is_some_and(|all| all.is_done(it.fingerprint));
         let is_to_run = |it: &Item| {
@@ -254,6 +274,22 @@ mod tests {
             taken,
             [0, 1, 3, 4, 6, 7, 8, 5, 2].map(Some).into_iter().chain([None]).collect::<Vec<_>>()[..]
         );
+    }
+
+    #[test]
+    fn shards_keep_their_numbers_of_seeds_and_split_few_steps() {
+        let item =
+            |seed: u64| Item { seed, step: seed as usize % 7, is_of_the_sweep: seed < 50, ..Item::default() };
+        let items = Vec::from_iter((1..90).map(item));
+        for (of, seeds) in [(2, None), (3, None), (4, Some(30)), (5, Some(70))] {
+            let dealt = seeds_for_sharding(&items, Shard { number: 1, of, seeds });
+            let wanted = BTreeSet::from_iter(1..seeds.unwrap_or(90));
+            assert_eq!(BTreeSet::from_iter(dealt.keys().copied()), wanted);
+            assert_eq!(BTreeSet::from_iter(dealt.values().copied()), wanted);
+            let sweep = dealt.iter().filter(|(seed, _)| item(**seed).is_of_the_sweep);
+            let parts = BTreeSet::from_iter(sweep.map(|(seed, other)| (item(*seed).step, other % of)));
+            assert!((parts.len() as u64) < 7 + of, "{of}: {parts:?}");
+        }
     }
 
     #[test]

@@ -3,6 +3,8 @@
 use crate::{Outcome, Sandbox};
 use reports::model::SeedVerdict;
 use reports::record::Outcome as Tried;
+#[cfg(feature = "second-tier")]
+use std::collections::BTreeSet;
 
 const FILE: &str = "faults.without = ['interruptions', 'durability', 'edge_values', 'pools', 'lifetimes', 'more_data']\n\
     [[machine]]\nname = 'api'\ncommand = ['/usr/bin/python3', '-S', '-B', 'counters.py']\nready.tcp = 8080\nenv.RACY = '-'\n\
@@ -112,6 +114,11 @@ fn shards_share_a_sweep() {
         Outcome::of(sandbox.command(&Vec::from_iter(line.split(' '))).env("SEEDSTORM_COMMIT", "abc"))
             .exits_with(0);
     }
+    let [one, other] = [1, 2].map(|number| {
+        let grid = sandbox.report(&format!("part-{number}/report.json")).simulation.unwrap().record().grid;
+        BTreeSet::from_iter(grid.cells.into_iter().filter(|it| !it.seeds.is_empty()).map(|it| it.step))
+    });
+    assert!((&one & &other).len() <= 1, "{one:?} {other:?}");
     sandbox.line("merge part-1/report.json part-2/report.json --out out", 0);
     assert_eq!(Vec::from_iter(sandbox.seeds().iter().map(|it| it.seed)), Vec::from_iter(0..10));
 }
