@@ -70,8 +70,11 @@ impl Judge<'_> {
     /// That mask holds for one power loss. The next may take the step's own data too, which it must not hide.
     pub(super) fn forget_the_lost_sessions(&mut self) {
         let (losing, played) = (self.losing_the_sessions(), &self.observations.all);
-        let is_its_mask = |source: &MaskSource| matches!(source, MaskSource::Equal([_, other]) if played[*other].0.variation == losing);
-        self.memory.mask_sources[1].retain(|source| !is_its_mask(source));
+        self.memory.mask_sources[1].retain(|source| {
+            let MaskSource::Equal([_, varied]) = source else { return true };
+            let (scene, _) = &played[*varied];
+            scene.variation != losing
+        });
     }
 
     fn losing_the_sessions(&self) -> Variation {

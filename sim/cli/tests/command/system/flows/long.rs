@@ -92,7 +92,7 @@ fn a_dry_run_counts_the_same_trials_if_the_moment_decides_which_pages_write() {
 /// Gives the screen of the dry run.
 fn assert_one_count(sandbox: &Sandbox) -> String {
     let dry_run = sandbox.line("test --dry-run", 0);
-    sandbox.sweep("test --jobs 1 --seeds 1", 0);
+    sandbox.sweep("test --jobs 1 --seeds 2", 0);
     let cells = sandbox.report("out/report.json").simulation.unwrap().record().grid.cells;
     let trials = cells.iter().filter(|cell| cell.is_of_the_sweep).count();
     assert!(dry_run.contains(&format!("The sweep has up to {trials} trials")), "{trials}: {dry_run}");
