@@ -342,10 +342,25 @@ impl Rehearsal {
             && self.profiles[step].own.iter().any(|it| !it.is_external && is_only_a_call(&it.statement))
     }
 
+    /// The step from which a later one has the value of this number.
+    pub(crate) fn giver_of(&self, name: usize, later: usize) -> Option<usize> {
+        (0..later).rfind(|step| self.profiles[*step].gives.contains(&name))
+    }
+
+    fn givers_of(&self, step: usize) -> impl Iterator<Item = usize> {
+        self.profiles[step].needs.iter().filter_map(move |name| self.giver_of(*name, step))
+    }
+
     /// The earlier pages that a step has its tokens from.
     pub(crate) fn forms_of(&self, step: usize) -> BTreeSet<usize> {
-        let giver = |name| (0..step).rfind(|it| self.profiles[*it].gives.contains(name));
-        self.profiles[step].needs.iter().filter_map(giver).filter(|it| self.profiles[*it].is_safe).collect()
+        self.givers_of(step).filter(|giver| self.profiles[*giver].is_safe).collect()
+    }
+
+    /// The earlier commands that it has values from, such as a code that works once. The login is none of them.
+    pub(crate) fn commands_before(&self, step: usize) -> BTreeSet<usize> {
+        let is_a_command =
+            |giver: &usize| !self.profiles[*giver].is_safe && !self.login_before(step).contains(giver);
+        self.givers_of(step).filter(is_a_command).collect()
     }
 
     /// The steps that log the user in again, if that user has logged in before `step`.

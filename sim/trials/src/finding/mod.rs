@@ -146,6 +146,9 @@ impl Alarm {
             // A hold that loses a job has outlasted a timeout, and has raced with nothing.
             Flaw::NotOnce(NEVER_FINISHED) if checker == "serializability" => ("atomicity", NEVER_FINISHED.into()),
             Flaw::NotOnce(words) => (checker, (*words).into()),
+            Flaw::AcceptedTwice => {
+                (checker, "succeeds and takes effect, although one after the other the second is refused".into())
+            }
             Flaw::PastTheCheck => {
                 (checker, "succeeds for both users, although the second is refused on the way if it comes later".into())
             }

@@ -1,10 +1,11 @@
 //! The sweep asks only whether a scene leaves the stores as a reference run does. If not, the reads have to tell what
 //! that means. They are dear, so a campaign sends them once for all scenes with the same damage.
 
-use super::{Asked, Damage, Judge, Seen, allowed};
+use super::{Asked, Damage, Judge, Seen, allowed, is_stored, overlaps};
 use crate::rehearsal::bare;
 use crate::scene::{Depth, Order, Scene};
 use crate::setting::Setting;
+use crate::spec::Role;
 use crate::state::{Change, Location, Source};
 use crate::subjects::fingerprint;
 use seedstorm_protocols::trace::Account;
@@ -73,6 +74,27 @@ impl Judge<'_> {
             self.ask_for_a_closer_look(scene);
         } else if !damage.changes.is_empty() {
             self.note_the_divergence(scene, &damage);
+        }
+        Ok(())
+    }
+
+    /// A scout has sent the reads of a divergence, and found no failure. If the damaged rows had changed by then, the scene
+    /// stands for no other: a program may have cleaned up after an outage, and cannot after a kill. It says so by leaving
+    /// a divergence once more.
+    pub(super) fn note_if_it_has_healed(&mut self, scene: &Scene, damage: &Damage) -> Asked<()> {
+        if self.memory.role != Role::Scout || !self.memory.goes_by_the_stores || scene.depth != Depth::Stored
+        {
+            return Ok(());
+        }
+        let since = self.difference(self.see(&scene.at(Depth::Shown))?, self.see(scene)?, Depth::Stored)?;
+        let was_damaged = |change: &Change| {
+            is_stored(change)
+                && matches!(self.setting.outline(change), Outline::Data(..))
+                && !self.setting.is_incidental(&change.location)
+                && damage.from_each.iter().flat_map(|(_, changes)| changes).any(|own| overlaps(own, change))
+        };
+        if since.iter().any(was_damaged) {
+            self.ask_for_a_closer_look(scene);
         }
         Ok(())
     }

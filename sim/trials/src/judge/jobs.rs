@@ -39,6 +39,8 @@ struct Course {
     from_the_step: Vec<Change>,
     /// The values in the step's reply.
     replied: BTreeSet<String>,
+    /// The job has not gone on after the fault. One write at most has followed, which may say so.
+    is_abandoned: bool,
 }
 
 impl Course {
@@ -59,8 +61,23 @@ impl Course {
             && [&self.since_the_fault, &self.from_the_step].into_iter().all(is_new_to)
     }
 
-    fn has_a_new_state(&self, change: &Change) -> bool {
-        change.columns().into_iter().any(|column| self.has_a_new_word(change, column))
+    /// The same for an enum that is stored as a number. The job must have been on its way in that column, or else the
+    /// number may be an amount that was added twice.
+    fn has_a_new_code(&self, change: &Change, column: &String) -> bool {
+        let [got, wanted] = values(change, column);
+        let was_unfinished = |since: &Change| {
+            (&since.location, &since.got) == (&change.location, &change.got)
+                && ![got, wanted].contains(&values(since, column)[1])
+        };
+        self.is_abandoned
+            && got.is_some_and(|code| code.parse::<i64>().is_ok())
+            && self.since_the_fault.iter().any(was_unfinished)
+    }
+
+    fn has_a_new_state(&self, change: &Change, is_in_its_record: bool) -> bool {
+        change.columns().into_iter().any(|column| {
+            self.has_a_new_word(change, column) || is_in_its_record && self.has_a_new_code(change, column)
+        })
     }
 
     /// Whether a row is one more, and unlike those that the job adds: a message about the failure, say.
@@ -124,8 +141,11 @@ impl<'a> Judge<'a> {
                 |it: &Change| course.since_the_fault.iter().any(|own| overlaps(own, it) && own.got == it.got);
             let is_unfinished = scene.point.is_some() && !damage.changes.iter().any(has_gone_on);
             let is_overdone = damage.changes.iter().any(|it| it.wanted.is_none());
-            let is_told =
-                damage.changes.iter().any(|it| course.has_a_new_state(it)) || has_a_trace && is_unfinished;
+            let is_told = damage
+                .changes
+                .iter()
+                .any(|it| course.has_a_new_state(it, self.is_in_its_record(&course, it)))
+                || has_a_trace && is_unfinished;
             if is_told && !is_overdone && !damage.changes.is_empty() {
                 return Ok(Some(Alarm { scene, flaw: Flaw::FailedJob, damage }));
             } else if scene.requests.len() == 1 {
@@ -187,11 +207,12 @@ impl<'a> Judge<'a> {
                 self.leave_out_the_traces(&course, &alarm.damage);
                 let order = std::slice::from_ref(&alarm.damage.order);
                 let left = self.nearest(self.see(&alarm.scene)?, (order, Depth::Shown), &is_shown)?.changes;
-                let flaw = if left.iter().any(|it| course.has_a_new_state(it)) {
-                    Flaw::FailedJob
-                } else {
-                    Flaw::Lasting
-                };
+                let flaw =
+                    if left.iter().any(|it| course.has_a_new_state(it, self.is_in_its_record(&course, it))) {
+                        Flaw::FailedJob
+                    } else {
+                        Flaw::Lasting
+                    };
                 (!left.is_empty()).then_some(Alarm { flaw, ..alarm })
             }
             _ => Some(alarm),
@@ -284,6 +305,13 @@ impl<'a> Judge<'a> {
                 None => Vec::new(),
             },
             from_the_step: between(seen, alone)?,
+            is_abandoned: match scene.fault() {
+                Some(Fault::Kill | Fault::Outage) => {
+                    self.writes_after_the_fault([seen, alone]).is_some_and(|count| count <= 1)
+                }
+                // Nothing is heard after it, and a kill shows a job that is done twice as well.
+                _ => scene.is_a_power_loss(),
+            },
             replied: seen
                 .answers
                 .iter()
@@ -291,6 +319,32 @@ impl<'a> Judge<'a> {
                 .map(|it| it.1.trim_matches('"').to_owned())
                 .collect(),
         })
+    }
+
+    /// Whether a change is in a row that the step has added, or in a read of the id that it has given.
+    fn is_in_its_record(&self, course: &Course, change: &Change) -> bool {
+        let (rehearsal, given) = (self.rehearsal(), &self.rehearsal().profiles[self.setting.step].gives);
+        let needs_its_id =
+            |read: usize| rehearsal.profiles[read].needs.iter().any(|name| given.contains(name));
+        course.added(change).any(|added| added.got == change.wanted)
+            || rehearsal.read_of(change).is_some_and(needs_its_id)
+    }
+
+    /// How many of the writes of the `usual` run come again after the fault of a scene. SQLite's statements are not heard,
+    /// so each of its transactions counts.
+    fn writes_after_the_fault(&self, [seen, usual]: [Seen<'_>; 2]) -> Option<usize> {
+        let rehearsal = self.rehearsal();
+        let (mut count, mut is_in_a_transaction) = (0, false);
+        for event in &seen.events[seen.caught? + 1..] {
+            if event.act == Act::Lock {
+                is_in_a_transaction = false;
+            } else if event.act == Act::Write && rehearsal.is_in_a_journal(event) {
+                count += usize::from(!std::mem::replace(&mut is_in_a_transaction, true));
+            } else if !event.is_lost && !rehearsal.tables_written(event).is_empty() {
+                count += usize::from(usual.events.iter().any(|own| own.shape() == event.shape()));
+            }
+        }
+        Some(count)
     }
 
     /// Masks a word in a column that is usually empty, as the last error is, and a count of attempts in the record of the
@@ -305,10 +359,7 @@ impl<'a> Judge<'a> {
         };
         let has_a_record = profile.changes.iter().any(is_the_queue);
         for change in &damage.changes {
-            let is_its_own = course.added(change).any(|it| it.got == change.wanted)
-                || rehearsal.read_of(change).is_some_and(|it| {
-                    rehearsal.profiles[it].needs.iter().any(|it| profile.gives.contains(it))
-                });
+            let is_its_own = self.is_in_its_record(course, change);
             for column in change.columns() {
                 let own = values(change, column);
                 let is_a_remark = own[1].is_none_or(is_empty_value) && course.has_a_new_word(change, column);

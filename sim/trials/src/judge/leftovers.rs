@@ -6,7 +6,7 @@ use crate::lab::Asset;
 use crate::scene::{Depth, Request, Scene, Variation};
 use crate::setting::Setting;
 use crate::spec::Role;
-use crate::state::Change;
+use crate::state::{Change, Location};
 use std::collections::{BTreeMap, BTreeSet};
 
 /// If no more reads differ, they are all repeated at once.
@@ -15,7 +15,18 @@ const FEW_READS: usize = 3;
 impl Setting {
     /// Whether a change is in this table, or in keys of this pattern.
     pub(super) fn is_in(&self, asset: &Asset, change: &Change) -> bool {
-        change.location.table.on_a_machine() == Some((&self.machines[asset.machine()], asset.name()))
+        self.is_at(asset, &change.location)
+    }
+
+    pub(super) fn is_at(&self, asset: &Asset, location: &Location) -> bool {
+        location.table.on_a_machine() == Some((&self.machines[asset.machine()], asset.name()))
+    }
+
+    /// Whether it holds sessions, a cache, or what every request changes.
+    pub(super) fn is_incidental(&self, location: &Location) -> bool {
+        let rehearsal = &self.rehearsal;
+        let usual = rehearsal.bookkeeping.iter().map(|(asset, _)| asset);
+        usual.chain(&rehearsal.caches).chain(rehearsal.sessions()).any(|asset| self.is_at(asset, location))
     }
 }
 
@@ -85,10 +96,8 @@ impl Judge<'_> {
     pub(super) fn without_leftovers(&mut self, alarm: &Alarm) -> Asked<Vec<Change>> {
         let (rehearsal, setting) = (self.rehearsal(), self.setting);
         let holds = |asset: &Asset, change: &Change| setting.is_in(asset, change);
-        let usual = rehearsal.bookkeeping.iter().map(|(asset, _)| asset);
-        let incidental = Vec::from_iter(usual.chain(&rehearsal.caches).chain(rehearsal.sessions()));
         let mut changes = alarm.damage.changes.clone();
-        changes.retain(|change| !incidental.iter().any(|asset| holds(asset, change)));
+        changes.retain(|change| !setting.is_incidental(&change.location));
         if changes.iter().any(|it| it.wanted.is_none()) {
             let (done, idle) =
                 (self.reference(&alarm.scene.requests, Depth::Shown)?, self.reference(&[], Depth::Shown)?);

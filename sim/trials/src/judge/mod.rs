@@ -7,9 +7,11 @@
 //! | module | what it holds |
 //! |---|---|
 //! | `references` | observations, and how a state differs from those of reference runs |
+//! | `lookalikes` | the values that look like times or tokens, and are data |
 //! | `divergence` | the sweep's one question: whether the stores differ |
 //! | `focus` | the few reads that show a damage, so that its experiments need not send the others |
 //! | `replies`, `listings` | whether a request was acknowledged, and the ids that a failed one has left |
+//! | `acceptances` | two racing requests that both succeed, where only one should |
 //! | `fresh`, `batches` | a second request with values of its own, and a request that is several |
 //! | `repair`, `chance` | whether a retry or time repairs the damage, and whether it is only noise |
 //! | `jobs` | whether an acknowledged step is done once, whatever has happened to its jobs |
@@ -18,6 +20,7 @@
 //! | `service` | whether the application has stopped serving |
 //! | `grounds` | the stored rows behind the damage, which spare `repair` and `chance` their restarts |
 
+mod acceptances;
 mod batches;
 mod chance;
 mod divergence;
@@ -28,6 +31,7 @@ mod grounds;
 mod jobs;
 mod leftovers;
 mod listings;
+mod lookalikes;
 mod references;
 mod repair;
 mod replies;
@@ -41,7 +45,7 @@ pub(crate) use service::{MANY_COPIES, seconds};
 
 use crate::observation::Observation;
 use crate::rehearsal::Rehearsal;
-use crate::scene::{Depth, Fault, Order, Scene, SceneKind, Variation};
+use crate::scene::{Depth, Fault, Order, Request, Scene, SceneKind, Variation};
 use crate::setting::Setting;
 use crate::spec::Role;
 use crate::state::{Change, Location, Source};
@@ -84,6 +88,8 @@ pub(crate) enum Flaw {
     Stuck(String),
     /// A clause about what has become of a job.
     NotOnce(&'static str),
+    /// Both requests of a race are accepted and have taken effect, although each serial order refuses one.
+    AcceptedTwice,
     /// Two users have both got what one whole visit after the other refuses.
     PastTheCheck,
     /// The application no longer serves: what is damaged, a sentence about that, and the usual fix.
@@ -133,6 +139,7 @@ impl Flaw {
                 | Flaw::NotYetThere
                 | Flaw::Stuck(_)
                 | Flaw::NotOnce(_)
+                | Flaw::AcceptedTwice
                 | Flaw::PastTheCheck
                 | Flaw::Broken { .. }
         )
@@ -156,6 +163,8 @@ pub(crate) struct Memory {
     pub(crate) depth: Depth,
     /// What the trial's requests have in them.
     pub(crate) sent: String,
+    /// The other request of a race, once that is known to work.
+    pub(crate) rival: Option<Request>,
     /// For scenes without reads, and with.
     mask_sources: [Vec<MaskSource>; 2],
     /// Many injection points end in the same way.
@@ -272,10 +281,11 @@ impl<'a> Judge<'a> {
         }
         // Each order that the reads are compared with costs a run, and most damage is hidden from them.
         orders.sort_by_key(|order| *order != damage.order);
-        let Some(mut alarm) = self.ask_the_reads(&scene.at(Depth::Shown), &in_doubt, &orders, &damage)?
-        else {
-            return Ok(None);
-        };
+        let alarm = self.ask_the_reads(&scene.at(Depth::Shown), &in_doubt, &orders, &damage)?;
+        if alarm.as_ref().is_none_or(|alarm| !alarm.flaw.fails()) {
+            self.note_if_it_has_healed(&first, &damage)?;
+        }
+        let Some(mut alarm) = alarm else { return Ok(None) };
         if alarm.flaw == Flaw::OnlyStored {
             self.memory.hidden.extend(marks);
             alarm.damage.changes = self.without_leftovers(&alarm)?;

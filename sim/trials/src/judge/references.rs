@@ -139,6 +139,12 @@ impl<'a> Judge<'a> {
                 masks.are_times_free = self.setting.is_long();
                 masks.note_sent(sent);
                 masks.ignore(&self.setting.ignore);
+                masks.exact = match reads {
+                    None => self.stored_lookalikes(&masks)?,
+                    Some(_) => {
+                        self.all_lookalikes(&masks, &*self.masks_after((None, sent.clone(), Vec::new()))?)?
+                    }
+                };
             }
         }
         Ok(self.observations.masks.borrow_mut().entry(mask_key).or_insert(masks.into()).clone())

@@ -4,16 +4,13 @@ use super::references::Filter;
 use super::{
     Alarm, Asked, Damage, Flaw, Judge, NEVER_FINISHED, Seen, allowed, is_shown, is_stored, overlaps,
 };
-use crate::observation::Observation;
+use crate::observation::{Answer, Observation};
 use crate::player::is_promised;
 use crate::scene::{Depth, Fault, Order, Request, Scene, Variation};
 use crate::spec::Role;
 use crate::state::{Change, Source, has_date, split_number};
 use seedstorm_protocols::pattern::{MASK, has_digit};
 use seedstorm_protocols::trace::Event;
-
-/// With these, HTTP says that the user may not try again as it is, or not yet.
-const NOT_NOW: [u16; 8] = [401, 403, 404, 410, 419, 423, 425, 429];
 
 /// What was repaired on the next day has that date.
 fn is_in_dates(change: &Change) -> bool {
@@ -63,9 +60,20 @@ impl Judge<'_> {
             }
         }
         let is_kept_out = self.is_kept_out(&again, &after)?;
-        let must_wait =
-            after.retries.iter().all(|it| it.status.is_none_or(|status| NOT_NOW.contains(&status)));
-        if left.changes.is_empty() || is_kept_out || is_unseen && must_wait {
+        let may_get_new_values = |(request, answer): (&Request, &Answer)| {
+            !answer.is_success && !self.rehearsal().commands_before(request.step).is_empty()
+        };
+        if !left.changes.is_empty()
+            && !is_kept_out
+            && again.iter().zip(&after.retries).any(may_get_new_values)
+        {
+            let (_, anew) = self.with_listed_ids(&Scene { starts_over: true, ..retried.clone() })?;
+            let rest = self.damage(anew, (&orders, Depth::Shown), &is_shown)?;
+            if rest.changes.is_empty() {
+                (after, left) = (anew, rest);
+            }
+        }
+        if left.changes.is_empty() || is_kept_out {
             let gaps =
                 self.all_differences(after, self.reference(&left.order, Depth::Shown)?, Depth::Shown)?;
             let gaps = Vec::from_iter(gaps.into_iter().filter(|it| it.is_a_gap && left.changes.is_empty()));

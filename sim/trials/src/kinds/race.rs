@@ -3,7 +3,6 @@
 use super::{Kind, PlannedScene, Turn, USUAL, lock_gap};
 use crate::judge::{Alarm, Asked, Flaw, Judge, allowed};
 use crate::observation::{Answer, Observation};
-use crate::rehearsal::Touch;
 use crate::scene::{Depth, Fault, Meeting, Request, Scene, SceneKind, Variation};
 use crate::spec::TrialSpec;
 use crate::subjects::Subject;
@@ -67,6 +66,7 @@ pub(super) fn between(
         return Ok(Vec::new());
     }
     judge.memory.sent += &answer.sent.concat();
+    judge.memory.rival.get_or_insert_with(|| pair[1].clone());
     judge.memory.sent.extend(pair[1].replacements.iter().map(|it| it.1.as_str()));
     let turned = (pair[0].step != pair[1].step).then(|| pair.iter().rev().cloned().collect());
     let mut all = Vec::new();
@@ -107,6 +107,7 @@ pub(super) fn judge(judge: &mut Judge<'_>, scene: &Scene) -> Asked<Vec<Alarm>> {
     if damage.is_none() && judge.memory.divergence.is_none() {
         damage = lock_gap::search(judge, &scene, &seen)?;
     }
+    let damage = damage.map(|alarm| judge.with_its_acceptances(alarm)).transpose()?;
     // A lock in memory cannot be heard, so nothing can aim at the gap between two sections that it guards.
     let (rehearsal, held) = (judge.rehearsal(), seen.caught.map(|place| &seen.events[place]));
     if held.is_some_and(|it| it.file().is_some() && it.act != Act::Sync && rehearsal.sqlite_of(it).is_none())
@@ -120,7 +121,7 @@ pub(super) fn judge(judge: &mut Judge<'_>, scene: &Scene) -> Asked<Vec<Alarm>> {
     }
     let is_sound = damage.is_none() && judge.memory.divergence.is_none();
     let flaw = match server_error(judge, &scene, &seen)? {
-        None if is_sound && are_both_accepted(judge, &scene, &seen)? => {
+        None if is_sound && judge.are_both_accepted(&scene, &seen)? => {
             // The page after a redirect may say otherwise.
             if scene.depth == Depth::Bare {
                 judge.ask_for_a_closer_look(&scene);
@@ -204,23 +205,4 @@ fn server_error(judge: &Judge<'_>, scene: &Scene, seen: &Observation) -> Asked<O
         ),
         None => failed.words.clone(),
     }))
-}
-
-/// Whether both have succeeded, although each serial order refuses one. To delete something twice harms nobody.
-fn are_both_accepted(judge: &Judge<'_>, scene: &Scene, seen: &Observation) -> Asked<bool> {
-    let rehearsal = judge.rehearsal();
-    let only_deletes = |request: &Request| {
-        let profile = &rehearsal.profiles[request.step];
-        profile.method == "DELETE"
-            || rehearsal.data_changes(profile).all(|(_, touch)| *touch == Touch::Removed)
-    };
-    if scene.requests.iter().any(only_deletes) || !seen.answers.iter().all(|it| it.is_success) {
-        return Ok(false);
-    }
-    for order in allowed(scene, &[]) {
-        if judge.reference(&order, scene.depth)?.answers.iter().all(|it| it.is_success) {
-            return Ok(false);
-        }
-    }
-    Ok(judge.in_doubt(scene, seen)?.is_empty())
 }

@@ -425,6 +425,12 @@ impl<'a, L: Lab> Player<'a, L> {
         for (place, answer) in open {
             let (request, user) = (&scene.requests[*place], self.sender_of(&scene.requests[*place]));
             let mut walk = user.walk.clone();
+            let commands =
+                if scene.starts_over { self.rehearsal.commands_before(request.step) } else { [].into() };
+            for command in &commands {
+                user.reload_forms(*command, &mut walk).await;
+                (_, walk) = user.submit(&user.request(*command), walk).await;
+            }
             for is_last in [false, true] {
                 (*answer, walks[*place]) = self.submit(request, walk.clone()).await;
                 let is_turned_away = self.rehearsal.is_turned_away(request.step, answer);
@@ -435,6 +441,14 @@ impl<'a, L: Lab> Player<'a, L> {
                     user.log_in(&mut walk).await;
                 }
                 user.reload_forms(request.step, &mut walk).await;
+            }
+            // The reads keep to the old ids, since a second order does not mend the first.
+            for command in commands.iter().map(|command| &self.lab.steps()[*command]) {
+                for (name, old) in
+                    command.gives.iter().filter_map(|name| Some((*name, user.walk.value(command, *name)?)))
+                {
+                    walks[*place].set(command, name, old.clone());
+                }
             }
             self.settle(scene.depth).await;
         }

@@ -133,7 +133,13 @@ impl<L: Lab> Player<'_, L> {
             );
             self.read_each(&harmless, &mut walks, &reading, &mut Observation::default()).await;
         }
+        let lacks_a_value = |read: &usize| walks.iter().all(|walk| walk.values_for(&steps[*read]).is_none());
+        let linked = Vec::from_iter(plain.iter().copied().filter(lacks_a_value));
         self.read_each(&plain, &mut walks, &reading, seen).await;
+        for walk in &mut walks {
+            self.follow_links(&reads, walk).await;
+        }
+        self.read_each(&linked, &mut walks, &reading, seen).await;
         let again =
             Vec::from_iter(scene.rereads.iter().copied().filter(|it| self.rehearsal.can_be_reread(*it)));
         for _ in (0..REREADS).filter(|_| !again.is_empty()) {
@@ -142,6 +148,31 @@ impl<L: Lab> Player<'_, L> {
             seen.rereads.push(round.state);
         }
         self.read_each(&writing, &mut walks, &reading, seen).await;
+    }
+
+    /// Gets the values that `reads` have from other reads, such as an id from a list, or the cursor of the next page.
+    async fn follow_links(&self, reads: &[usize], walk: &mut Walk) {
+        let steps = self.lab.steps();
+        let (mut sources, mut ahead) = (BTreeSet::new(), reads.to_vec());
+        while let Some(read) = ahead.pop() {
+            let lacking = steps[read].needs.iter().filter(|name| walk.value(&steps[read], **name).is_none());
+            let givers: Option<Vec<usize>> = lacking
+                .map(|name| self.rehearsal.giver_of(*name, read))
+                .map(|giver| {
+                    giver.filter(|giver| *giver != self.step && self.rehearsal.can_be_reread(*giver))
+                })
+                .collect();
+            ahead.extend(givers.into_iter().flatten().filter(|giver| sources.insert(*giver)));
+        }
+        for source in sources {
+            // A read may log the user out, so its cookies are not kept.
+            let answer =
+                ask(self.lab, &Request { is_unhurried: true, ..self.request(source) }, &mut walk.clone())
+                    .await;
+            for (name, value) in answer.given {
+                walk.set(&steps[source], name, value);
+            }
+        }
     }
 
     async fn read_each(

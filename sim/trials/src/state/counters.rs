@@ -35,7 +35,7 @@ fn summaries(state: &State, table: &Table) -> BTreeMap<Location, Summary> {
 pub(super) fn find(
     states: [&State; 3],
     given: &[&str],
-    is_plain: &dyn Fn(&str) -> bool,
+    is_plain: &dyn Fn(&Location, &str, &str) -> bool,
 ) -> Vec<(Location, String)> {
     let (mut found, empty, none) = (Vec::new(), Summary::default(), BTreeSet::new());
     for table in states[1].tables().filter(|it| states[0].rows(it) != states[1].rows(it)) {
@@ -44,7 +44,7 @@ pub(super) fn find(
             let [before, once, twice] = all.each_ref().map(|it| it.get(location).unwrap_or(&empty));
             for column in once.columns.keys().filter(|_| once.rows > before.rows) {
                 let values = [before, once, twice].map(|it| it.columns.get(column).unwrap_or(&none));
-                if values[1].iter().all(|it| is_plain(it))
+                if values[1].iter().all(|it| is_plain(location, column, it))
                     && counts(values, twice.rows > once.rows, given) == Some(true)
                 {
                     found.push((location.clone(), column.clone()));

@@ -1,7 +1,9 @@
 //! The difference between two states, without what two runs of the same requests disagree on.
 
+use super::decoding::{parse, spelling};
 use super::rows::{Row, flatten};
-use super::shapes::{is_a_date, is_a_token, steady};
+use super::shapes::{Shape, is_a_date, is_a_token, shape_of, steady};
+use super::totals::{self, Sums, Total};
 use super::{Location, Source, State, Table, counters};
 use crate::rehearsal::{Touch, bare};
 use seedstorm_protocols::pattern::MASK;
@@ -27,6 +29,9 @@ enum Mask {
     Counted,
     Whole,
 }
+
+/// The values of one shape in one column.
+pub(crate) type Nominee = (Location, String, Shape);
 
 /// A row that only one state has, or that differs.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -114,10 +119,8 @@ pub(crate) fn touches(rows: [&[String]; 2]) -> BTreeSet<Touch> {
     }
     let [gone, new] = surplus(rows);
     let cells = |rows: Vec<&String>| {
-        let parsed = rows
-            .into_iter()
-            .filter_map(|row| serde_json::from_str::<BTreeMap<String, serde_json::Value>>(row).ok());
-        Vec::from_iter(parsed.flatten().map(|(column, value)| (column, value.to_string())))
+        let parsed = rows.into_iter().filter_map(|row| parse(row)?.as_object_mut().map(std::mem::take));
+        Vec::from_iter(parsed.flatten().map(|(column, value)| (column, spelling(&value))))
     };
     match new.len().cmp(&gone.len()) {
         std::cmp::Ordering::Greater => [Touch::Added].into(),
@@ -138,6 +141,13 @@ pub(crate) struct Masks {
     ignored: Vec<String>,
     /// The columns and values of the state before the step.
     old: Rc<BTreeMap<Location, BTreeSet<(String, String)>>>,
+    /// How many rows each location had then, and what its numbers added up to.
+    old_sizes: Rc<BTreeMap<Location, usize>>,
+    old_sums: Rc<Sums>,
+    /// An experiment has shown that these are data, whatever they look like.
+    pub(crate) exact: BTreeSet<Nominee>,
+    /// Each with whether all reference runs have agreed with it.
+    totals: BTreeMap<Total, bool>,
     columns: BTreeMap<Location, BTreeMap<String, Mask>>,
     /// Reference runs disagree on how many rows these have.
     unchecked: BTreeSet<Location>,
@@ -145,12 +155,53 @@ pub(crate) struct Masks {
 
 impl Masks {
     pub(crate) fn new(before: &State, now_ms: u64) -> Self {
-        let mut old = BTreeMap::<_, BTreeSet<_>>::new();
-        before
-            .tables()
-            .flat_map(|table| before.flat(table))
-            .for_each(|(location, row)| old.entry(location).or_default().extend(row));
-        Masks { now_s: now_ms as f64 / 1e3, old: old.into(), ..Masks::default() }
+        let (mut old, mut old_sizes) = (BTreeMap::<_, BTreeSet<_>>::new(), BTreeMap::new());
+        for (location, row) in before.tables().flat_map(|table| before.flat(table)) {
+            *old_sizes.entry(location.clone()).or_default() += 1;
+            old.entry(location).or_default().extend(row);
+        }
+        let masks = Masks {
+            now_s: now_ms as f64 / 1e3,
+            old: old.into(),
+            old_sizes: old_sizes.into(),
+            ..Masks::default()
+        };
+        Masks { old_sums: masks.sums(before).into(), ..masks }
+    }
+
+    fn sums(&self, state: &State) -> Sums {
+        totals::sums(state, &|value| steady(value, self.now_s, "") == value)
+    }
+
+    /// The new values of a state that are masked for their shapes, and may be data all the same. A token in a new row is
+    /// left out unless it is a number: it is a key as a rule, and only a restart would show that it is drawn.
+    pub(crate) fn nominees(&self, state: &State) -> BTreeMap<Nominee, BTreeSet<String>> {
+        let mut all = BTreeMap::<_, BTreeSet<_>>::new();
+        for table in state.tables().filter(|table| table.source() != Source::Files) {
+            let (rows, mut sizes) = (Vec::from_iter(state.flat(table)), BTreeMap::<_, usize>::new());
+            rows.iter().for_each(|(location, _)| *sizes.entry(location.clone()).or_default() += 1);
+            for (location, row) in rows {
+                let has_new_rows = sizes.get(&location) > self.old_sizes.get(&location);
+                for (column, value) in row.into_iter().filter(|cell| self.is_new(&location, cell)) {
+                    let may_be_a_key = has_new_rows && value.contains(char::is_alphabetic);
+                    if let Some(shape) = shape_of(&value, self.now_s, &self.sent)
+                        && (shape == Shape::Time || !may_be_a_key)
+                    {
+                        all.entry((location.clone(), column, shape)).or_default().insert(value);
+                    }
+                }
+            }
+        }
+        all
+    }
+
+    fn is_exact(&self, location: &Location, column: &str, value: &str) -> bool {
+        let is_it = |(own_location, own_column, shape): &Nominee| {
+            own_column == column
+                && own_location == location
+                && shape_of(value, self.now_s, &self.sent) == Some(*shape)
+        };
+        self.exact.iter().any(is_it)
     }
 
     /// What a request has in it is not random, however it looks.
@@ -231,6 +282,7 @@ impl Masks {
                     (Some(Mask::Whole), _) => return None,
                     _ if self.is_ignored(location, &cell.0) => return None,
                     (Some(_), value) if value != cell.1 || self.is_new(location, &cell) => MASK.to_owned(),
+                    (None, _) if self.is_exact(location, &cell.0, &cell.1) => cell.1,
                     (None, value)
                         if self.are_times_free
                             && is_a_date(&value)
@@ -284,6 +336,15 @@ impl Masks {
     /// Masks as little as makes two reference runs of the same requests equal.
     pub(crate) fn learn(&mut self, states: [&State; 2]) {
         self.learn_with(&[Mask::New, Mask::Whole], states);
+        if !self.columns.is_empty() {
+            let sums = states.map(|state| self.sums(state));
+            for total in totals::find(&self.old_sums, sums.each_ref()) {
+                self.totals.entry(total).or_insert(true);
+            }
+            self.totals
+                .iter_mut()
+                .for_each(|(total, holds)| *holds &= total.mismatch(sums.each_ref()).is_none());
+        }
     }
 
     /// The same for two replies to one read with nothing in between, of which no value is worth keeping.
@@ -302,7 +363,11 @@ impl Masks {
 
     /// From the states before a request, after it, and after a second one like it. What is noise stays noise.
     pub(crate) fn learn_counters(&mut self, states: [&State; 3], given: &[&str]) {
-        let is_plain = |value: &str| steady(value, self.now_s, "") == value || value.contains('/');
+        let is_plain = |location: &Location, column: &str, value: &str| {
+            steady(value, self.now_s, "") == value
+                || value.contains('/')
+                || self.is_exact(location, column, value)
+        };
         for (location, column) in counters::find(states, given, &is_plain) {
             self.columns.entry(location).or_default().entry(column).or_insert(Mask::Counted);
         }
@@ -338,7 +403,32 @@ impl Masks {
             changes.extend(less.into_iter().map(|row| Change::new(&location, None, Some(row))));
         }
         self.account_for_counters(&mut changes, [got, wanted]);
+        changes.extend(self.wrong_totals([got, wanted]));
         changes
+    }
+
+    /// One for each masked total that is the sum of none of its terms.
+    fn wrong_totals(&self, states: [&State; 2]) -> Vec<Change> {
+        let mut by_column = BTreeMap::<_, Vec<_>>::new();
+        for (total, _) in self.totals.iter().filter(|(_, holds)| **holds) {
+            let (location, column) = &total.column;
+            let is_masked = self.columns.get(location).is_some_and(|masks| masks.contains_key(column));
+            if is_masked && !self.is_ignored(location, column) {
+                by_column.entry(&total.column).or_default().push(total);
+            }
+        }
+        if by_column.is_empty() {
+            return Vec::new();
+        }
+        let sums = states.map(|state| self.sums(state));
+        let change = |((location, column), totals): (&(Location, String), Vec<&Total>)| {
+            let mismatches: Option<Vec<_>> =
+                totals.iter().map(|total| total.mismatch(sums.each_ref())).collect();
+            let [got, wanted] =
+                mismatches?[0].map(|number| Row::from([(column.clone(), number.to_string())]));
+            Some(Change::new(location, Some(got), Some(wanted)))
+        };
+        by_column.into_iter().filter_map(change).collect()
     }
 
     /// The new values in each column that counts, with repetitions.

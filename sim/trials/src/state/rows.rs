@@ -1,5 +1,6 @@
 //! Nested values as flat rows. Each element of a list is a row of its own, so that order does not count.
 
+use super::decoding::{parse, spelling, text_of};
 use seedstorm_protocols::pattern::{is_random, without_numbers};
 use serde_json::{Map, Value, json};
 use std::collections::{BTreeMap, BTreeSet};
@@ -13,7 +14,7 @@ pub(crate) type Row = BTreeMap<String, String>;
 /// The rows that one stored row or one reply has in it, each with the path of its list.
 pub(super) fn flatten(text: &str) -> Vec<(String, Row)> {
     let mut all = Vec::new();
-    add_row(&mut all, String::new(), &serde_json::from_str(text).unwrap_or_else(|_| text.into()));
+    add_row(&mut all, String::new(), &parse(text).unwrap_or_else(|| text.into()));
     all
 }
 
@@ -43,21 +44,25 @@ fn add_row(all: &mut Vec<(String, Row)>, list: String, value: &Value) {
                     }
                 }
             }
-            _ => _ = row.insert(name, value.to_string()),
+            _ => _ = row.insert(name, spelling(value)),
         }
     }
     all.push((list, row));
 }
 
-/// The body of a reply as JSON: itself, the texts of a page by their elements, its lines, or its length.
+/// The body of a reply as JSON: itself, the texts of a page by their elements, its lines, or its length and its hash.
 pub(crate) fn of_body(body: &[u8]) -> Value {
-    let Ok(text) = str::from_utf8(body) else { return json!({ "bytes": body.len() }) };
-    serde_json::from_str(text).unwrap_or_else(|_| {
-        match text.trim_start_matches(['\u{feff}', ' ', '\r', '\n', '\t']).starts_with('<') {
-            true => of_page(text),
-            false => text.lines().collect(),
-        }
+    let Some(text) = text_of(body) else { return json!({ "bytes": body.len(), "hash": short_hash(body) }) };
+    parse(&text).unwrap_or_else(|| match text.trim_start().starts_with('<') {
+        true => of_page(&text),
+        false => text.lines().collect(),
     })
+}
+
+/// A word that has the shape of no number, time or token, so that only an experiment can mask it.
+fn short_hash(bytes: &[u8]) -> String {
+    let letter = |byte: u8| char::from(b'g' + byte % (b'z' - b'g' + 1));
+    xxhash_rust::xxh3::xxh3_64(bytes).to_le_bytes().into_iter().map(letter).collect()
 }
 
 /// Two runs of one program are compared, so it need not be read as a browser would.

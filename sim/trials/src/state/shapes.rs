@@ -1,5 +1,6 @@
 //! Values that two correct runs need not agree on. Forks share the counters and the random generators in a program's
-//! memory, so reference runs alone would not show all of them.
+//! memory, so reference runs alone would not show all of them. An experiment takes the mask away again where it finds that
+//! such values are data.
 
 use seedstorm_protocols::pattern::{MASK, has_digit, is_random, replace_words, without_numbers};
 use std::ops::Range;
@@ -12,9 +13,39 @@ const NEAR_DAYS: Range<f64> = -800.0..800.0;
 /// border that whole hours from the present stay clear of.
 const ROUNDING_S: f64 = 1800.0;
 const EARLY_S: f64 = 300.0;
+/// A time so close to the beginning of a step is worth no experiment.
+const PRESENT_S: f64 = 60.0;
 const LONGEST_DATE: usize = 40;
 /// The digits of a count, or of a date.
 const LONGEST_COUNT: usize = 8;
+
+/// What a value that is masked looks like.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub(crate) enum Shape {
+    Time,
+    Token,
+}
+
+/// `None` if the value, which is JSON, is compared as it is. It is `None` too for a link, whose ids are counted, and for
+/// a reading of the clock at the step.
+pub(super) fn shape_of(value: &str, now_s: f64, sent: &str) -> Option<Shape> {
+    let text = value.trim_matches('"');
+    if steady(value, now_s, sent) == value || is_masked_in_its_numbers(text) {
+        return None;
+    }
+    let has_a_time = replace_words(text, |word| as_a_time(word, now_s).is_some()) != text;
+    match as_a_time(text, now_s) {
+        Some(seconds) => ((seconds - now_s).abs() > PRESENT_S).then_some(Shape::Time),
+        None if has_a_time || has_time_of_day(text) || ends_with_the_present(text, now_s) => {
+            Some(Shape::Time)
+        }
+        None => Some(Shape::Token),
+    }
+}
+
+fn is_masked_in_its_numbers(text: &str) -> bool {
+    text.starts_with('/') || text.contains("://") || text.ends_with(" ago")
+}
 
 /// A value of the same shape, with another first letter or digit.
 pub(crate) fn another(value: &str) -> String {
@@ -131,7 +162,7 @@ pub(super) fn steady(value: &str, now_s: f64, sent: &str) -> String {
     } else if has_time_of_day(text) || ends_with_the_present(text, now_s) {
         let is_time = |word: &str| has_digit(word) && word.contains(':') || has_date(word);
         Vec::from_iter(text.split(' ').map(|word| if is_time(word) { MASK } else { word })).join(" ")
-    } else if text.starts_with('/') || text.contains("://") || text.ends_with(" ago") {
+    } else if is_masked_in_its_numbers(text) {
         without_numbers(value)
     } else if text == value {
         value.to_owned()

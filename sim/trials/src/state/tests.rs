@@ -178,6 +178,62 @@ fn a_page_is_its_texts_and_visible_fields() {
     assert_eq!(of_body(page.as_bytes()), json!({ "<li item>": ["lamp"], "<input title>": ["Hall"] }));
 }
 
+#[test]
+fn a_reply_keeps_its_differences_in_any_encoding() {
+    let page = |votes: u8| format!("<p>Köln {votes}</p>");
+    let utf_16 = |text: String, unit: fn(u16) -> [u8; 2]| {
+        Vec::from_iter(format!("\u{feff}{text}").encode_utf16().flat_map(unit))
+    };
+    let latin_1 = |text: String| Vec::from_iter(text.chars().map(|letter| letter as u8));
+    for encoded in [latin_1(page(7)), utf_16(page(7), u16::to_le_bytes), utf_16(page(7), u16::to_be_bytes)] {
+        assert_eq!(of_body(&encoded), json!({ "<p>": ["Köln 7"] }));
+    }
+    assert_eq!(of_body("\u{feff}[1]".as_bytes()), json!([1]));
+    let masks = Masks::new(&State::default(), NOW_MS);
+    assert!(differ(&masks, &of_body(&[0x81, 0, 7]), &of_body(&[0x81, 0, 8])));
+}
+
+#[test]
+fn a_value_is_compared_in_every_digit_only_where_an_experiment_has_found_data() {
+    let before = table(&[json!({ "value": 1, "at": NOW_MS })]);
+    let blobs = ["QSBsYW1wLCBhIGRlc2sgMQ==", "QSBsYW1wLCBhIGRlc2sgMg=="].map(Value::from);
+    let times = ["2022-03-01T10:05:00Z", "2022-03-01T10:10:00Z"].map(Value::from);
+    let amounts = ["1000000000000005", "1000000000000010"].map(Value::from);
+    for values in [blobs, times, amounts, [1_650_000_010, 1_650_000_020].map(Value::from)] {
+        let [one, other] = [0, 1].map(|run| json!({ "value": values[run], "at": NOW_MS + 900 + run as u64 }));
+        let mut masks = Masks::new(&before, NOW_MS);
+        assert!(!differ(&masks, &one, &other), "{one}");
+        masks.exact = masks.nominees(&table(std::slice::from_ref(&one))).into_keys().collect();
+        assert_eq!(Vec::from_iter(masks.exact.iter().map(|(_, column, _)| column)), ["value"]);
+        assert!(differ(&masks, &one, &other), "{one}");
+    }
+    let with_a_key = table(&[json!({ "value": 1 }), json!({ "value": "0f8fad5b-d9cb-469f" })]);
+    assert_eq!(Masks::new(&before, NOW_MS).nominees(&with_a_key).len(), 0);
+}
+
+#[test]
+fn a_masked_total_has_to_be_the_sum_of_its_terms_and_the_latest_term_need_not() {
+    let state = |points: u32, last: u32, prizes: &[u32]| {
+        let mut state = table(&[json!({ "points": points, "last": last })]);
+        state.add(
+            Table::stored("db", "spins"),
+            prizes.iter().map(|prize| json!({ "prize": prize }).to_string()),
+        );
+        state
+    };
+    let (mut masks, usual) = (Masks::new(&state(5, 0, &[]), NOW_MS), state(42, 19, &[18, 19]));
+    masks.learn([&usual, &state(55, 30, &[20, 30])]);
+    assert_eq!(masks.difference(&state(28, 11, &[11, 12]), &usual), []);
+    let [lost] = &masks.difference(&state(16, 11, &[11, 12]), &usual)[..] else {
+        panic!("one total is wrong")
+    };
+    assert_eq!([&lost.got, &lost.wanted].map(|row| &row.as_ref().unwrap()["points"]), ["16", "28"]);
+
+    // One reference run that disagrees is enough to show that it is no total.
+    masks.learn([&usual, &state(99, 30, &[20, 30])]);
+    assert_eq!(masks.difference(&state(16, 11, &[11, 12]), &usual), []);
+}
+
 /// Masks that have seen a request add the first of these rows, and its repetition the second.
 fn counting(rows: [Value; 2]) -> Masks {
     let (before, once, twice) = (State::default(), table(&rows[..1]), table(&rows));
@@ -257,6 +313,19 @@ proptest! {
         let (masks, both) = (Masks::new(&State::default(), NOW_MS), table(&[one.clone(), other.clone()]));
         prop_assert_eq!(masks.difference(&both, &table(&[other, one.clone()])), []);
         prop_assert_ne!(masks.difference(&both, &table(&[one])), []);
+    }
+
+    #[test]
+    fn numbers_that_differ_in_any_digit_differ(whole in "-?[1-9][0-9]{0,30}", fraction in "[0-9]{0,30}") {
+        let [one, other] = [1, 2].map(|last| of_body(format!(r#"["\"9", {whole}.{fraction}{last}]"#).as_bytes()));
+        let values = |row: &Value| super::rows::flatten(&row.to_string());
+        prop_assert_ne!(values(&one), values(&other));
+        prop_assert_eq!(&values(&one)[0].1[""], r#""\"9""#);
+    }
+
+    #[test]
+    fn looking_for_long_numbers_turns_no_text_into_json(text in r#"([\[\]",\\é.e-]|0|12345678901234567890){0,12}"#) {
+        prop_assert_eq!(super::decoding::parse(&text).is_some(), serde_json::from_str::<Value>(&text).is_ok());
     }
 
     #[test]

@@ -64,8 +64,11 @@ impl Divergences {
             // A program has ended, say. Its confirmation shows why.
             return suspicions.push(Suspicion { is_only_stored: false, ..divergence.clone() });
         } else if is_judged {
-            suspicions.extend(reads.evidence.suspicions.iter().cloned());
-            self.shown.insert(divergence.cause, std::mem::take(&mut reads.evidence.suspicions));
+            let mut shown = std::mem::take(&mut reads.evidence.suspicions);
+            // With a divergence of its own, the run says that it stands for no other.
+            let stands_alone = shown.extract_if(.., |suspicion| suspicion.is_only_stored).count() > 0;
+            suspicions.extend(shown.iter().cloned());
+            self.shown.extend((!stands_alone).then_some((divergence.cause, shown)));
         } else {
             count_one_aim_less(scout);
         }
@@ -234,6 +237,15 @@ mod tests {
         let mut other = run(vec![divergence("b", 1)]);
         assert!(!all.give_up(7, &mut other));
         assert_eq!([left(&scout), left(&other)], [[("a", 9, false)], [("b", 9, false)]]);
+    }
+
+    #[test]
+    fn damage_that_had_healed_before_its_reads_stands_for_no_other() {
+        let (mut all, mut scout) =
+            (Divergences::default(), run(vec![divergence("a", 1), divergence("b", 1)]));
+        all.learn(&mut scout, &divergence("a", 1), run(vec![divergence("a", 5)]));
+        all.apply_to(7, &mut scout);
+        assert_eq!(left(&scout), [("b", 1, true)]);
     }
 
     #[test]

@@ -2,6 +2,8 @@
 
 mod agents;
 mod draws;
+#[cfg(feature = "second-tier")]
+mod exact;
 mod files;
 mod findings;
 mod habits;

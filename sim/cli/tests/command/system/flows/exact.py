@@ -1,0 +1,147 @@
+"""A route for each kind of value, reply and read that a judge could overlook. With `fixed`, each is one transaction."""
+
+import base64
+import contextlib
+import json
+import random
+import secrets
+import sqlite3
+import sys
+import time
+from datetime import datetime, timedelta
+from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
+
+IS_FIXED = sys.argv[1] == "fixed"
+SCHEMA = """
+CREATE TABLE IF NOT EXISTS cell (name PRIMARY KEY, value);
+CREATE TABLE IF NOT EXISTS item (id INTEGER PRIMARY KEY, kind, value);
+CREATE TABLE IF NOT EXISTS part (item, name);
+INSERT OR IGNORE INTO cell VALUES ('votes', 40), ('gift', 1), ('seats', 1);
+"""
+UPDATES = {
+    "votes": lambda old: old + 1,
+    "cents": lambda old: (old or 1_650_000_000_000) - 10,
+    "wei": lambda old: str(int(old or 10**24) + 5),
+    "parked": lambda old: (datetime.fromisoformat(old or "2022-12-24T08:01:00") + timedelta(minutes=5)).isoformat(),
+    "cart": lambda old: base64.b64encode(base64.b64decode(old or "") + b"Lamp, 12 Euro; Desk").decode(),
+    # These three are noise, whoever writes last.
+    "expiry": lambda _: int(time.time()) // 60 * 60 + 86_400,
+    "etag": lambda _: f"{random.getrandbits(128):032x}",
+    "card": lambda _: str(random.randrange(10**15, 10**16)),
+}
+
+
+def connect():
+    db = sqlite3.connect("/data/app.db", isolation_level=None, timeout=20)
+    db.execute("PRAGMA synchronous = EXTRA")
+    return contextlib.closing(db)
+
+
+def value_of(db, name):
+    return (db.execute("SELECT value FROM cell WHERE name = ?", [name]).fetchall() or [[None]])[0][0]
+
+
+def put(db, name, value):
+    db.execute("INSERT OR REPLACE INTO cell VALUES (?, ?)", [name, value])
+
+
+def add(db, kind, value=None):
+    return db.execute("INSERT INTO item (kind, value) VALUES (?, ?)", [kind, value]).lastrowid
+
+
+def has(db, kind):
+    return bool(db.execute("SELECT 1 FROM item WHERE kind = ?", [kind]).fetchall())
+
+
+def spend(db):
+    """The amount comes from the operating system, so another seed changes it."""
+    amount, credit = 100 + secrets.randbelow(900), value_of(db, "credit") or 50_000
+    if not IS_FIXED:
+        db.execute("BEGIN IMMEDIATE")
+    put(db, "credit", credit - amount)
+    add(db, "purchase", amount)
+
+
+def place_an_order(db):
+    if has(db, "order"):
+        return 422, {}
+    order = add(db, "order")
+    db.execute("INSERT INTO part VALUES (?, 'lamp')", [order])
+    return 200, {}
+
+
+def post(db, name, argument):
+    if name == "update":
+        put(db, argument, UPDATES[argument](value_of(db, argument)))
+    elif name == "spend":
+        spend(db)
+    elif name == "order":
+        return place_an_order(db)
+    elif name in ("book", "sell", "like"):
+        if has(db, name) or value_of(db, "seats") < 1:
+            return 409, {}
+        if name == "sell":
+            db.execute("UPDATE cell SET value = value - 1 WHERE name = 'seats'")
+            return 200, {}
+        put(db, name, 1)
+        return 200, {"id": add(db, name)}
+    elif name == "codes":
+        return 200, {"id": add(db, "code", 1)}
+    elif name in ("redeem", "confirm", "pay"):
+        # A gift works once. A code can be had again, and so can an unpaid order, but that is the user's own.
+        claim = "UPDATE cell SET value = 0 WHERE value = 1 AND name = 'gift'"
+        if name != "redeem":
+            claim = f"UPDATE item SET value = 0 WHERE value = 1 AND id = {int(argument)}"
+        if not db.execute(claim).rowcount:
+            return int(argument) if name == "redeem" else 409, {}
+        put(db, f"paid {argument}" if name == "pay" else "reward", 1)
+    return 200, {}
+
+
+def get(db, name, argument):
+    if name == "cell":
+        return {"value": value_of(db, argument)}
+    elif name == "paid":
+        return {"value": value_of(db, f"paid {argument}")}
+    elif name == "number":
+        return f'{{"value": {value_of(db, argument)}.25}}'.encode()
+    elif name == "votes" and argument == "binary":
+        return bytes([0x81, 0, value_of(db, "votes")])
+    elif name == "votes":
+        return f"<h1>Größe</h1><p>{value_of(db, 'votes')}</p>".encode(argument)
+    elif name == "statement":
+        amounts = db.execute("SELECT value FROM item WHERE kind = 'purchase'").fetchall()
+        return {"credit": f"{value_of(db, 'credit') or 50_000} points", "amounts": [row[0] for row in amounts]}
+    elif name == "item":
+        return {"kinds": db.execute("SELECT kind FROM item WHERE id = ?", [argument]).fetchall()}
+    elif name == "index":
+        return {"cursor": "next"}
+    elif name == "page":
+        return [{"id": row[0]} for row in db.execute("SELECT id FROM item")]
+    return {"parts": db.execute("SELECT name FROM part WHERE item = ?", [int(argument)]).fetchall()}
+
+
+class Handler(BaseHTTPRequestHandler):
+    def answer(self, status, body):
+        data = body if isinstance(body, bytes) else json.dumps(body).encode()
+        self.wfile.write(b"HTTP/1.0 %d X\r\ncontent-length: %d\r\n\r\n%s" % (status, len(data), data))
+
+    def route(self):
+        return [*self.path.split("/")[1:], ""][:2]
+
+    def do_GET(self):
+        with connect() as db:
+            self.answer(200, get(db, *self.route()))
+
+    def do_POST(self):
+        with connect() as db:
+            if IS_FIXED:
+                db.execute("BEGIN IMMEDIATE")
+            reply = post(db, *self.route())
+            db.commit()
+        self.answer(*reply)
+
+
+with connect() as first:
+    first.executescript(SCHEMA)
+ThreadingHTTPServer(("0.0.0.0", 8080), Handler).serve_forever()

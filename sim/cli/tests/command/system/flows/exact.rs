@@ -1,0 +1,96 @@
+//! A verdict does not depend on what a value looks like, how a reply is encoded, which status refuses a retry, or how the
+//! visit finds its reads.
+
+use crate::Sandbox;
+
+/// A step is a method and a path, and perhaps the name and the pointer of a value that it gives.
+#[track_caller]
+fn run(technique: &str, mode: &str, steps: &[&str], code: i32) -> String {
+    let step = |step: &&str| match Vec::from_iter(step.split(' '))[..] {
+        [method, path] => format!("[[flow.step]]\nmethod = '{method}'\npath = '{path}'\n"),
+        [method, path, name, pointer] => {
+            format!("[[flow.step]]\nmethod = '{method}'\npath = '{path}'\nextract.{name} = '{pointer}'\n")
+        }
+        _ => panic!("{step}"),
+    };
+    let sandbox = Sandbox::new();
+    sandbox.write("exact.py", include_str!("exact.py"));
+    sandbox.write("visit.toml", format!("[[flow]]\n{}", String::from_iter(steps.iter().map(step))));
+    let file = format!(
+        "faults.kinds = ['{technique}']\n[[machine]]\nname = 'api'\nready.tcp = 8080\n\
+         command = ['/usr/bin/python3', '-S', '-B', 'exact.py', '{mode}']\n\
+         [workload]\nkind = 'flows'\nprotocol = 'http'\nport = 8080\nscenario = 'visit.toml'\n"
+    );
+    let writes = steps.iter().filter(|step| step.starts_with("POST")).count() as u32;
+    sandbox.test(&file, 1 + writes, code)
+}
+
+#[track_caller]
+fn assert_only_the_bug_fails(technique: &str, steps: &[&str], words: &str) {
+    let screen = run(technique, "broken", steps, 1);
+    assert!(screen.contains(words), "{steps:?}: {screen}");
+    let screen = run(technique, "fixed", steps, 0);
+    assert!(!screen.contains("-damage"), "{steps:?}: {screen}");
+}
+
+#[test]
+fn a_lost_update_fails_although_its_value_looks_like_a_time_or_a_token() {
+    for name in ["cents", "wei", "parked", "cart"] {
+        let steps = [format!("POST /update/{name}"), format!("GET /cell/{name}")];
+        assert_only_the_bug_fails("races", &steps.each_ref().map(String::as_str), "cell.value");
+    }
+}
+
+#[test]
+fn a_time_that_is_cut_to_its_minute_and_a_token_that_is_drawn_in_memory_stay_noise() {
+    for name in ["expiry", "etag", "card"] {
+        let steps = [format!("POST /update/{name}"), format!("GET /cell/{name}")];
+        for technique in ["races", "interruptions"] {
+            let screen = run(technique, "broken", &steps.each_ref().map(String::as_str), 0);
+            assert!(!screen.contains("-damage"), "{name}: {screen}");
+        }
+    }
+}
+
+#[test]
+fn a_read_shows_damage_in_any_encoding_and_in_its_last_digit() {
+    for encoding in ["cp1252", "utf-16", "binary"] {
+        let read = format!("GET /votes/{encoding}");
+        assert_only_the_bug_fails("races", &["POST /update/votes", &read], "at 41");
+    }
+    assert_only_the_bug_fails("races", &["POST /update/wei", "GET /number/wei"], "cell.value");
+}
+
+#[test]
+fn a_total_of_random_amounts_has_to_be_their_sum() {
+    assert_only_the_bug_fails("races", &["POST /spend", "GET /statement"], "GET /statement");
+}
+
+#[test]
+fn two_acceptances_fail_if_both_take_effect_and_warn_if_only_a_log_has_two_rows() {
+    assert_only_the_bug_fails("races", &["POST /book id /id", "GET /item/${id}"], "make 2 rows in `item`");
+    assert_only_the_bug_fails("races", &["POST /sell", "GET /cell/votes"], "at -1");
+    assert!(run("races", "broken", &["POST /like", "GET /cell/like"], 0).contains("hidden-damage"));
+}
+
+#[test]
+fn a_retry_that_is_refused_for_good_fails_with_any_status() {
+    for status in [404, 423, 429] {
+        let steps = [&format!("POST /redeem/{status}"), "GET /cell/reward"];
+        assert_only_the_bug_fails("interruptions", &steps, &format!("a retry gets {status}"));
+    }
+}
+
+#[test]
+fn a_user_may_ask_for_another_code_but_a_second_order_does_not_mend_the_first() {
+    run("interruptions", "broken", &["POST /codes id /id", "POST /confirm/${id}", "GET /cell/reward"], 0);
+    let steps = ["POST /codes id /id", "POST /pay/${id}", "GET /paid/${id}"];
+    assert_only_the_bug_fails("interruptions", &steps, "a retry gets 409");
+}
+
+#[test]
+fn reads_follow_a_cursor_to_a_list_and_the_list_to_a_detail() {
+    let steps =
+        ["POST /order", "GET /index cursor /cursor", "GET /page/${cursor} id /0/id", "GET /parts/${id}"];
+    assert_only_the_bug_fails("interruptions", &steps, "GET /parts");
+}

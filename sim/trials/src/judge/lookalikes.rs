@@ -1,0 +1,85 @@
+//! A balance may look like a time, and a long amount like a token. Such values are data if the step makes the same ones
+//! with other randomness, and for a time also a day later. They are then compared in every digit.
+
+use super::{Asked, Judge};
+use crate::scene::{Depth, Scene, Variation};
+use crate::state::{Location, Masks, Nominee, Shape, Source};
+use std::collections::BTreeSet;
+use std::slice;
+
+impl Judge<'_> {
+    /// Those in the stores. `masks` are for the state before the step.
+    pub(super) fn stored_lookalikes(&self, masks: &Masks) -> Asked<BTreeSet<Nominee>> {
+        let rehearsal = self.rehearsal();
+        // What every request changes may be one column of a table that also holds data.
+        let incidental = Vec::from_iter(rehearsal.caches.iter().chain(rehearsal.sessions()));
+        let holds_data = |location: &Location| {
+            location.source() == Source::Store
+                && !incidental.iter().any(|asset| self.setting.is_at(asset, location))
+        };
+        let depth = if self.memory.goes_by_the_stores { Depth::Bare } else { self.memory.depth };
+        self.lookalikes(masks, depth, &holds_data)
+    }
+
+    /// Those in the replies too. Pages are dear, so they are asked only if the stores have any, or do not tell all.
+    pub(super) fn all_lookalikes(&self, masks: &Masks, stored: &Masks) -> Asked<BTreeSet<Nominee>> {
+        let is_all_stored =
+            self.setting.are_stores_readable && self.rehearsal().is_all_stored(self.setting.step);
+        if stored.exact.is_empty() && is_all_stored {
+            return Ok(BTreeSet::new());
+        }
+        let shown = self.lookalikes(masks, Depth::Shown, &|location| location.source() == Source::Read)?;
+        Ok(&shown | &stored.exact)
+    }
+
+    fn lookalikes(
+        &self,
+        masks: &Masks,
+        depth: Depth,
+        counts: &dyn Fn(&Location) -> bool,
+    ) -> Asked<BTreeSet<Nominee>> {
+        if self.setting.starts_anew {
+            return Ok(BTreeSet::new());
+        }
+        let own = self.setting.own();
+        let mut found =
+            self.steady_nominees(masks, &Scene::reference(slice::from_ref(&own), depth), counts)?;
+        let Some(rival) = self.memory.rival.clone() else { return Ok(found) };
+        let alone = Scene::reference(slice::from_ref(&rival), depth);
+        found.extend(if rival.step == own.step {
+            // The first request may make the row that the second changes.
+            let mut since_the_first = Masks::new(&self.see(&alone)?.state, self.setting.now_ms);
+            since_the_first.note_sent(&self.memory.sent);
+            self.steady_nominees(&since_the_first, &Scene::reference(&[rival, own], depth), counts)?
+        } else {
+            self.steady_nominees(masks, &alone, counts)?
+        });
+        Ok(found)
+    }
+
+    /// Those of a reference run that its variations leave as they are.
+    fn steady_nominees(
+        &self,
+        masks: &Masks,
+        usual: &Scene,
+        counts: &dyn Fn(&Location) -> bool,
+    ) -> Asked<BTreeSet<Nominee>> {
+        let nominees_after = |scene: &Scene| Ok(masks.nominees(&self.see(scene)?.state));
+        let mut steady = nominees_after(usual)?;
+        steady.retain(|(location, ..), _| counts(location));
+        if !steady.is_empty() {
+            let again = nominees_after(&usual.varied(Variation::OtherRandomness))?;
+            steady.retain(|nominee, values| again.get(nominee) == Some(values));
+        }
+        // A time that is cut to its hour has not moved in that run.
+        if self.rehearsal().schedules.is_unknown {
+            steady.retain(|(.., shape), _| *shape != Shape::Time);
+        } else if steady.keys().any(|(.., shape)| *shape == Shape::Time) {
+            let later = nominees_after(&usual.varied(Variation::ADayLater))?;
+            steady.retain(|nominee @ (.., shape), values| {
+                *shape != Shape::Time || later.get(nominee) == Some(values)
+            });
+        }
+        Ok(steady.into_keys().collect())
+    }
+}
