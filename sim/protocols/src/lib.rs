@@ -13,11 +13,13 @@
 //! | `dialogue`, `statement` | a connection in use, and what each write of its client has the server do |
 //! | [`trace`] | all connections and files of a system, as one list of events |
 //! | `sql`, [`pattern`] | what SQL does to tables; keys and paths without their ids |
+//! | [`exact_json`] | JSON that keeps every digit |
 //! | `stores` | all that a store holds, as rows; with the feature `stores` |
 
 mod amqp;
 mod decoder;
 mod dialogue;
+pub mod exact_json;
 mod http;
 mod mongodb;
 mod mysql;

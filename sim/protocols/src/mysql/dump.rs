@@ -1,11 +1,12 @@
 //! Reads every schema of MySQL or MariaDB that the user may see.
 
 use super::client::{Client, ColumnType, ResultSet};
-use crate::Login;
 use crate::sql::dump::{Row, Sql, contents, selecting};
 use crate::stores::table::{Contents, blob, text};
 use crate::stores::{ClientError, Dump, Reading, Wire};
+use crate::{Login, exact_json};
 use serde_json::Value;
+use std::collections::BTreeMap;
 
 /// An `ALTER TABLE` that waits holds up the application. MySQL 8 would report the `AUTO_INCREMENT` of a day ago.
 const SETTINGS: &str = "SET SESSION TRANSACTION ISOLATION LEVEL REPEATABLE READ; \
@@ -18,13 +19,27 @@ const SCOPE: &str = "table_schema NOT IN ('mysql', 'sys', 'information_schema', 
 struct Server {
     client: Client,
     prepared: Option<String>,
+    /// For each table with invisible columns, a query that has those too. It is slow to find them, so that is done once.
+    with_all_columns: BTreeMap<String, String>,
 }
 
 pub(super) fn connect(wire: Wire, login: Login) -> Reading<'static, Box<dyn Dump>> {
     Box::pin(async move {
-        let mut client = Client::open(wire, &login).await?;
-        client.results(SETTINGS).await?;
-        Ok(Box::new(Server { client, prepared: None }) as Box<dyn Dump>)
+        let client = Client::open(wire, &login).await?;
+        let mut server = Server { client, prepared: None, with_all_columns: BTreeMap::new() };
+        let invisible = format!(
+            "{SETTINGS}; SELECT {SOURCE}, GROUP_CONCAT('`', REPLACE(column_name, '`', '``'), '`') \
+             FROM information_schema.columns WHERE {SCOPE} AND extra LIKE '%INVISIBLE%' AND extra NOT LIKE '%ROW %' \
+             GROUP BY table_schema, table_name"
+        );
+        for row in server.ask(&invisible).await? {
+            if let [Some(source), Some(columns)] = &row[..] {
+                server
+                    .with_all_columns
+                    .insert(source.clone(), format!("(SELECT *, {columns} FROM {source})"));
+            }
+        }
+        Ok(Box::new(server) as Box<dyn Dump>)
     })
 }
 
@@ -36,7 +51,10 @@ impl Dump for Server {
              FROM information_schema.tables WHERE {SCOPE} AND table_type IN ('BASE TABLE', 'SYSTEM VERSIONED')"
         );
         Box::pin(async move {
-            let listed = self.ask(&sql).await?;
+            let mut listed = self.ask(&sql).await?;
+            for source in listed.iter_mut().filter_map(|row| row.get_mut(1)?.as_mut()) {
+                self.with_all_columns.get(source).inspect(|query| source.clone_from(query));
+            }
             contents(self, &listed).await
         })
     }
@@ -79,7 +97,9 @@ impl Sql for Server {
 fn rows(ResultSet { columns, rows }: &ResultSet) -> Vec<Value> {
     let value = |kind: &ColumnType, bytes: Option<&[u8]>| match (kind, bytes) {
         (_, None) => Value::Null,
-        (ColumnType::Number, Some(bytes)) => serde_json::from_slice(bytes).unwrap_or_else(|_| text(bytes)),
+        (ColumnType::Number, Some(bytes)) => {
+            str::from_utf8(bytes).ok().and_then(exact_json::parse).unwrap_or_else(|| text(bytes))
+        }
         (ColumnType::Bits, Some(bytes)) => {
             bytes.iter().fold(0, |bits, byte| bits << 8 | u64::from(*byte)).into()
         }

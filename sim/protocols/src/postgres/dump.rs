@@ -1,10 +1,10 @@
 //! Reads every schema of one database of PostgreSQL.
 
 use super::client::Client;
-use crate::Login;
 use crate::sql::dump::{Row, Sql, contents, only_value, selecting, unexpected};
 use crate::stores::table::{Contents, blob, text};
 use crate::stores::{ClientError, Dump, Reading, Wire};
+use crate::{Login, exact_json};
 use data_encoding::HEXLOWER;
 use serde_json::{Value, json};
 
@@ -13,9 +13,14 @@ const TABLES: &str = "SELECT CASE nspname WHEN 'public' THEN '' ELSE nspname || 
     CASE WHEN has_schema_privilege(n.oid, 'USAGE') AND has_table_privilege(c.oid, 'SELECT') AND NOT row_security_active(c.oid) \
     THEN CASE relkind WHEN 'r' THEN 'ONLY ' ELSE '' END || quote_ident(nspname) || '.' || quote_ident(relname) END \
     FROM pg_class c JOIN pg_namespace n ON n.oid = relnamespace \
-    WHERE relkind IN ('r', 'p') AND NOT relispartition AND left(nspname, 3) <> 'pg_' AND nspname <> 'information_schema' \
+    WHERE (relkind IN ('r', 'p') OR relkind = 'm' AND relispopulated) \
+    AND NOT relispartition AND left(nspname, 3) <> 'pg_' AND nspname <> 'information_schema' \
     AND NOT EXISTS (SELECT 1 FROM pg_depend WHERE classid = 'pg_class'::regclass AND objid = c.oid AND deptype = 'e') \
     ORDER BY c.oid";
+/// One more row like those of [`TABLES`], if there are any. Only a superuser may read their own table.
+const LARGE_OBJECTS: &str = "SELECT 'pg_largeobject', CASE WHEN bool_and(pg_has_role(lomowner, 'USAGE')) \
+    THEN '(SELECT length(data), md5(data) FROM pg_largeobject_metadata, lo_get(oid) data)' END \
+    FROM pg_largeobject_metadata HAVING count(*) > 0";
 const SEQUENCES: &str = "SELECT oid FROM pg_class WHERE NOT pg_is_in_recovery() AND relpersistence <> 't' \
     AND CASE relkind WHEN 'S' THEN has_sequence_privilege(oid, 'USAGE, UPDATE') END";
 /// No query can call a trigger's function, and an immutable one of an extension in C only computes.
@@ -44,11 +49,13 @@ impl Dump for Database {
         Box::pin(async move {
             // Behind a pooler, each transaction may find itself in another session.
             let sql = format!(
-                "BEGIN ISOLATION LEVEL REPEATABLE READ READ ONLY; {TABLES}; SELECT pg_is_in_recovery(); \
+                "BEGIN ISOLATION LEVEL REPEATABLE READ READ ONLY; {TABLES}; {LARGE_OBJECTS}; SELECT pg_is_in_recovery(); \
                  SELECT name FROM pg_prepared_statements WHERE name LIKE 'seedstorm%'"
             );
             let results = self.client.results(&sql).await?;
-            let [listed, recovery, prepared] = <[_; 3]>::try_from(results).map_err(|_| unexpected())?;
+            let [mut listed, large_objects, recovery, prepared] =
+                <[_; 4]>::try_from(results).map_err(|_| unexpected())?;
+            listed.extend(large_objects);
             self.prepared = only_value(prepared);
             let is_replica = only_value(recovery).is_some_and(|it| it == "t");
             Ok(Contents { is_replica, ..contents(self, &listed).await? })
@@ -91,9 +98,11 @@ impl Sql for Database {
 
 fn row(row: &str) -> Value {
     // PostgreSQL allows deeper documents and larger numbers than the parser does.
-    let Ok(Value::Object(mut columns)) = serde_json::from_str(row) else { return json!({ "row": row }) };
+    let Some(Value::Object(mut columns)) = exact_json::parse(row) else { return json!({ "row": row }) };
     for value in columns.values_mut() {
-        if let Value::String(string) = value {
+        if let Value::String(string) = value
+            && !exact_json::is_a_long_number(string)
+        {
             let bytes = string.strip_prefix("\\x").and_then(|hex| HEXLOWER.decode(hex.as_bytes()).ok());
             *value = bytes.map_or_else(|| text(string.as_bytes()), |bytes| blob(&bytes));
         }

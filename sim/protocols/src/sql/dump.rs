@@ -54,7 +54,8 @@ async fn sizes<S: Sql>(sql: &mut S, tables: &[(&str, &str)]) -> Result<Vec<usize
         return Ok(Vec::new());
     }
     let counts =
-        Vec::from_iter(tables.iter().map(|(_, source)| format!("(SELECT count(*) FROM {source})"))).join(",");
+        Vec::from_iter(tables.iter().map(|(_, source)| format!("(SELECT count(*) FROM {source} t)")))
+            .join(",");
     // One value, since the number of columns is limited.
     let (name, query) = (format!("seedstorm_{}", short_hash(counts.as_bytes())), S::joining(&counts));
     let script = match sql.prepared().replace(name.clone()) {

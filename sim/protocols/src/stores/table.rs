@@ -1,6 +1,7 @@
 //! Tables and their values, alike for every store.
 
 use super::ClientError;
+use crate::exact_json;
 use data_encoding::HEXLOWER;
 use serde_json::{Value, json};
 use sha2::{Digest, Sha256};
@@ -22,7 +23,7 @@ impl Table {
     pub(crate) fn new(name: String, rows: impl IntoIterator<Item = Value>) -> Self {
         let mut rows = Vec::from_iter(rows.into_iter().map(|mut row| {
             row.sort_all_objects();
-            row.to_string()
+            exact_json::to_string(&row)
         }));
         rows.sort();
         Table { name, rows }
@@ -74,7 +75,8 @@ impl From<ClientError> for StoreError {
 }
 
 fn document(bytes: &[u8]) -> Option<Value> {
-    matches!(bytes.trim_ascii_start(), [b'{' | b'[', ..]).then(|| serde_json::from_slice(bytes).ok())?
+    matches!(bytes.trim_ascii_start(), [b'{' | b'[', ..])
+        .then(|| exact_json::parse(str::from_utf8(bytes).ok()?))?
 }
 
 /// Nested JSON, or else a string, or else a hash.

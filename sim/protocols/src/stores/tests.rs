@@ -48,10 +48,10 @@ fn lines(tables: &[Table]) -> Vec<String> {
 #[test]
 fn rows_are_json_and_large_tables_are_counted() {
     let sql = r#"CREATE TABLE "a""b" (i INTEGER PRIMARY KEY AUTOINCREMENT, j COLLATE own UNIQUE, b, n, g AS (i + 1));
-        INSERT INTO "a""b" VALUES (1, '{"k": [1.5]}', x'00ff', NULL); CREATE TABLE empty (i); CREATE VIEW v AS SELECT own();
+        INSERT INTO "a""b" VALUES (1, '{"k": [1.5, 90071992547409.931]}', x'00ff', NULL); CREATE TABLE empty (i); CREATE VIEW v AS SELECT own();
         CREATE VIRTUAL TABLE f USING fts5(t); INSERT INTO f VALUES ('word'); CREATE TABLE large AS "#;
     let tables = read(&files_after(&(sql.to_owned() + &counting(10_001)))).unwrap();
-    let first = r#"a"b {"b":"blob:06eb7d6a69ee","i":1,"j":{"k":[1.5]},"n":null}"#;
+    let first = r#"a"b {"b":"blob:06eb7d6a69ee","i":1,"j":{"k":[1.5,90071992547409.931]},"n":null}"#;
     assert_eq!(
         lines(&tables),
         [first, "empty ", r#"f_content {"c0":"word","id":1}"#, r#"large {"count(*)":10001}"#]
