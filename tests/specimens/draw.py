@@ -14,6 +14,7 @@ WORDS = (HERE / "words.txt").read_text().split()
 STORES = ["sqlite"] * 4 + ["files"] * 2 + ["redis"] * 2 + ["postgres"]
 STYLES = ["rest", "links", "forms", "graphql", "rpc", "batches"]
 NOISES = ["times", "durations", "tips", "drawn words", "cache", "audit of writes", "audit of all", "log file"]
+VALUES = ["small", "small", "like a time", "long digits", "bought time", "blob", "random amounts"]
 # Each with the checkers that may report it.
 BUGS = {
     "lost update": {"serializability"},
@@ -60,6 +61,10 @@ def draw(seed: int) -> Spec:
         "locks_to_read": choose.random() < 0.3,
         "logs_out": choose.random() < 0.3,
         "names": names,
+        "value": choose.choice(VALUES),
+        "encoding": choose.choice(["utf-8", "utf-8", "latin-1", "utf-16"]),
+        "status_if_taken": choose.choice([409, 400, 403, 404, 410, 422, 423]),
+        "reading": choose.choice(["by id", "by id", "list and detail"]),
     }
 
 
@@ -96,7 +101,12 @@ def step(spec: Spec, action: str, given: Spec, gives: str | None = None) -> str:
             lines |= {"body": urlencode(fields), "headers.content-type": "application/x-www-form-urlencoded"}
     lines["path"] = path + "?" * bool(query) + "&".join(query)
     text = "[[flow.step]]\n" + "".join(f"{key} = {json.dumps(value)}\n" for key, value in lines.items())
-    if gives:
+    if gives == "accounts":
+        in_a_page = f'<li><span class="{name["id"]}">([^<]+)'
+        is_a_page = style in ("forms", "links")
+        source = f"{{ pattern = '{in_a_page}' }}" if is_a_page else f'"{place}/{name[gives]}/0/{name["id"]}"'
+        text += f"extract.listed_id = {source}\n"
+    elif gives:
         is_in_a_redirect = style in ("forms", "links")
         source = '{ header = "location", pattern = "=(.+)" }' if is_in_a_redirect else f'"{place}/{name[gives]}"'
         text += f"extract.held_{gives} = {source}\n"
@@ -104,12 +114,15 @@ def step(spec: Spec, action: str, given: Spec, gives: str | None = None) -> str:
 
 
 def visit(spec: Spec) -> str:
+    # Only pages have another encoding, and no pattern matches in UTF-16.
+    is_unreadable = spec["style"] in ("forms", "links") and spec["encoding"] == "utf-16"
+    is_listed = spec["reading"] == "list and detail" and not is_unreadable
     steps = [
         step(spec, "overview", {}),
         step(spec, "create", {"label": "lamp"}, "id"),
         step(spec, "add", {"account": "${held_id}", "amount": 30}),
-        step(spec, "overview", {}),
-        step(spec, "history", {"account": "${held_id}"}),
+        step(spec, "overview", {}, "accounts" if is_listed else None),
+        step(spec, "history", {"account": "${listed_id}" if is_listed else "${held_id}"}),
     ]
     if spec["login"] != "none":
         steps.insert(0, step(spec, "log_in", {"word": "open-sesame"}, None if spec["login"] == "cookie" else "ticket"))

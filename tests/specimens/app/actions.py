@@ -1,11 +1,13 @@
 """What a specimen does, whatever its API looks like. It is correct but for the lines that name a bug."""
 
+import base64
 import contextlib
 import os
 import random
 import threading
 import time
 from collections.abc import Callable
+from datetime import datetime, timedelta
 from typing import Any
 
 from stores import DATA, NAME, SPEC, Redis, Row, Store, opened
@@ -32,6 +34,18 @@ def now() -> str:
     if "times" not in NOISE:
         return ""
     return time.strftime(SPEC["time_format"], time.gmtime()) if SPEC["time_format"] else str(int(time.time() * 1000))
+
+
+def raised(balance: Any, amount: int) -> Any:
+    """A balance in the specimen's kind of value. `None` is that of a new account."""
+    if SPEC["value"] == "bought time":
+        return (datetime.fromisoformat(balance or "2022-12-24T08:00:00") + timedelta(seconds=amount)).isoformat()
+    if SPEC["value"] == "blob":
+        total = int(base64.b64decode(balance).split()[-1]) if balance else 0
+        return base64.b64encode(b"The balance in cents is %d" % (total + amount)).decode()
+    if SPEC["value"] == "long digits":
+        return str(int(balance or 10**21) + amount)
+    return int(balance or 1_650_000_000 * (SPEC["value"] == "like a time")) + amount
 
 
 def audit(text: str) -> None:
@@ -80,13 +94,13 @@ def create(given: Row) -> Row:
 
     def require_free(db: Store) -> None:
         if db.rows("accounts", label=label):
-            raise Refusal(409, "it is taken")
+            raise Refusal(SPEC["status_if_taken"], "it is taken")
 
     def add_account(db: Store) -> Any:
         if BUG != "checked too early":
             require_free(db)
         colour = random.choice(["red", "green", "blue", "teal", "plum", "gold"]) if "drawn words" in NOISE else "red"
-        return db.put("accounts", label=label, balance=0, colour=colour, made=now())
+        return db.put("accounts", label=label, balance=raised(None, 0), colour=colour, made=now())
 
     def add_settings(db: Store, key: object) -> Row:
         db.put("settings", account=key, quota=20)
@@ -115,9 +129,10 @@ def add(given: Row) -> Row:
     def book(db: Store) -> None:
         row = account(db)
         if BUG == "key stored first" or is_new(db):
-            db.put("accounts", **{**row, "balance": int((stale or row)["balance"]) + amount})
+            booked = amount + (random.randint(1, 900) if SPEC["value"] == "random amounts" else 0)
+            db.put("accounts", **{**row, "balance": raised((stale or row)["balance"], booked)})
             took = int((time.monotonic() - began) * 1000) if "durations" in NOISE else 0
-            db.put("entries", account=key, amount=amount, took=took)
+            db.put("entries", account=key, amount=booked, took=took)
 
     stale = look(account) if BUG == "lost update" else None
     if BUG == "acknowledged early":

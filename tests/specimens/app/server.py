@@ -102,6 +102,8 @@ def serve(link: socket.socket) -> None:
         except (AttributeError, KeyError, TypeError, ValueError):
             status, body, headers = 400, "", {}
         text = (body if isinstance(body, str) else json.dumps(body)).encode()
+        if text.startswith(b"<html>"):
+            text = text.decode().replace("<html>", "<html><h1>Übersicht</h1>").encode(SPEC["encoding"])
         headers |= {**request.reply_headers, "content-length": str(len(text)), "connection": "close"}
         fields = "".join(f"{name}: {value}\r\n" for name, value in headers.items())
         link.sendall(f"HTTP/1.1 {status} X\r\n{fields}\r\n".encode() + text)

@@ -71,6 +71,8 @@ class Sql(Store):
     def schema(self) -> str:
         def column(name: str) -> str:
             kind = "bigint" if name in ("balance", "quota", "amount", "took") else "text"
+            if name == "balance" and SPEC["value"] in ("long digits", "bought time", "blob"):
+                kind = "numeric" if (SPEC["value"], SPEC["store"]) == ("long digits", "postgres") else "text"
             return f'"{NAME[name]}" {self.serial if name == "id" and SPEC["ids"] == "counted" else kind}'
 
         tables = {NAME[it]: ", ".join(map(column, columns.split())) for it, columns in TABLES.items()}
