@@ -43,6 +43,9 @@ const NEXT_STEPS: [(&str, &str); 28] = [
     ("volatile-data", "Keep it on a volume or in a store"),
 ];
 
+/// For hidden damage that is a call, which no read could show.
+const FOR_A_CALL: &str = "Name the call in `promises` if it has to be made exactly once";
+
 /// A warning that stands for all of its checker, or a note.
 pub(crate) struct Brief {
     pub text: String,
@@ -99,6 +102,7 @@ impl SimulationReport {
             let own = Vec::from_iter(warnings.iter().filter(|it| it.warning.signature.checker == checker));
             let Some(Seen { warning, seed, .. }) = own.first() else { continue };
             let more = if own.len() > 1 { format!(" (1 of {})", own.len()) } else { String::new() };
+            let next = if warning.text.contains("`promises`") { FOR_A_CALL } else { next };
             let next = Some((next, seed.map(|it| it.replay.clone()).unwrap_or_default()));
             let text = format!("warning {checker}{more}: {}", warning.text);
             all.push((Brief { text, next, is_warning: true }, [1, 0]));

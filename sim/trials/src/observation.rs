@@ -156,6 +156,9 @@ pub(crate) struct Observation {
     /// One for each request, and for each retry.
     pub(crate) answers: Vec<Answer>,
     pub(crate) retries: Vec<Answer>,
+    /// The user has wanted to [start over](crate::Scene::starts_over), and was refused.
+    #[serde(default)]
+    pub(crate) could_not_start_over: bool,
     /// The events before any retry, and the place of the one that was aimed at.
     pub(crate) events: Vec<Event>,
     pub(crate) caught: Option<usize>,

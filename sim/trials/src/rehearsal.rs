@@ -356,11 +356,16 @@ impl Rehearsal {
         self.givers_of(step).filter(|giver| self.profiles[*giver].is_safe).collect()
     }
 
-    /// The earlier commands that it has values from, such as a code that works once. The login is none of them.
-    pub(crate) fn commands_before(&self, step: usize) -> BTreeSet<usize> {
-        let is_a_command =
-            |giver: &usize| !self.profiles[*giver].is_safe && !self.login_before(step).contains(giver);
-        self.givers_of(step).filter(is_a_command).collect()
+    /// The earlier commands that lead to its values, such as a code that works once, the latest first. What a read gives
+    /// may come from the command before that, as the link in a mail does. The login is none of them.
+    pub(crate) fn commands_before(&self, step: usize) -> Vec<usize> {
+        let (mut commands, mut ahead) = (BTreeSet::new(), vec![step]);
+        while let Some(later) = ahead.pop() {
+            let command_of = |giver: usize| (0..=giver).rfind(|earlier| !self.profiles[*earlier].is_safe);
+            let own = self.givers_of(later).filter_map(command_of);
+            ahead.extend(own.filter(|own| !self.login_before(step).contains(own) && commands.insert(*own)));
+        }
+        commands.into_iter().rev().collect()
     }
 
     /// The steps that log the user in again, if that user has logged in before `step`.

@@ -226,8 +226,8 @@ pub struct Scene {
     pub(crate) retries: Vec<usize>,
     /// A retry has failed whatever its status says, so the user reloads its form and tries again.
     pub(crate) insists: bool,
-    /// Before a retry, the user repeats the commands that have given the request its values.
-    pub(crate) starts_over: bool,
+    /// Before a retry, the user repeats so many of the [commands before](crate::Rehearsal::commands_before) the request.
+    pub(crate) starts_over: usize,
     pub(crate) depth: Depth,
     /// Ids that lists show and no reply has given, each with the number of its value. The reads are sent for those too.
     pub(crate) listed: Vec<(usize, String)>,

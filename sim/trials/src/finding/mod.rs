@@ -22,14 +22,16 @@ use crate::kinds::checker;
 use crate::observation::Observation;
 use crate::scene::Request;
 use crate::setting::Setting;
-use crate::state::{CALLS, Change, Location, Source};
+use crate::state::{CALLS, Change, Location, Source, column_name};
 use reports::record::{Damage, Difference};
 use reports::story::Line;
 use seedstorm_plan::TrialKind;
 use seedstorm_protocols::trace::{Event, Peer};
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 
 const WIDTH: usize = 92;
+/// A column that more reads show is hardly a side issue.
+const MOST_IGNORED: usize = 4;
 const QUEUE_GAP: &str = "is acknowledged, and its job is lost, since the worker takes a job off its queue before it notes \
     that. A queue that does both at once has no such gap";
 
@@ -98,6 +100,27 @@ fn updated_columns(change: &Change) -> Vec<String> {
     };
     let column = |path: &str| format!("{table} {}", path.split(['.', '[']).next().unwrap_or(path));
     paths.into_iter().map(column).collect()
+}
+
+/// The entry of `ignore` for damage that is in one stored column, and in one column of each read that shows it. No
+/// experiment tells a count of attempts from money.
+fn offer_to_ignore(changes: &[&Change]) -> Option<String> {
+    let mut columns = BTreeMap::new();
+    for change in changes {
+        let column = change.columns().pop_first().filter(|_| change.columns().len() == 1)?;
+        (*columns.entry(&change.location).or_insert(column) == column && !column.starts_with('('))
+            .then_some(())?;
+    }
+    let stored = columns.keys().filter(|location| location.source() == Source::Store).count();
+    let names = columns.iter().map(|(location, column)| {
+        serde_json::Value::from(column_name(location, column).replace('?', "*")).to_string()
+    });
+    (stored == 1 && columns.len() <= MOST_IGNORED).then(|| {
+        format!(
+            "If that column may rightly differ, give the workload: ignore = [{}]",
+            Vec::from_iter(names).join(", ")
+        )
+    })
 }
 
 impl Finding {
@@ -268,6 +291,7 @@ impl Wording<'_> {
             remarks.extend(self.durability_advice(&seen.events).filter(|_| alarm.flaw == Flaw::Lost));
             remarks.extend(self.unsynced(&seen.events));
         }
+        remarks.extend(offer_to_ignore(changes));
         let order = Vec::from_iter(alarm.damage.order.iter().map(|it| self.words_for(it))).join(", then ");
         let mut requests = Vec::from_iter(self.requests(alarm, seen).iter().map(|it| it.replace('`', "")));
         requests.truncate(2);

@@ -7,7 +7,6 @@ use crate::rehearsal::Touch;
 use crate::scene::{Depth, Request, Scene, Variation};
 use crate::spec::Role;
 use crate::state::{Change, Table};
-use std::collections::BTreeSet;
 
 impl Judge<'_> {
     /// Whether both have succeeded, although each serial order refuses one. To delete something twice harms nobody.
@@ -53,11 +52,14 @@ impl Judge<'_> {
         if self.rehearsal().reads().any(is_sent_more_often) {
             return Ok(true);
         }
-        let damaged = BTreeSet::from_iter(damage.changes.iter().map(|change| &change.location.table));
+        let is_damaged = |change: &Change| {
+            let mut own = damage.changes.iter().filter(|own| own.location == change.location);
+            own.any(|own| own.is_a_row() == change.is_a_row() && own.columns().is_superset(&change.columns()))
+        };
         for request in &scene.requests {
-            let mut changed = self.locations_changed(None, request)?;
-            changed.retain(|location| !self.setting.is_incidental(location));
-            if !changed.is_empty() && changed.iter().all(|location| damaged.contains(&location.table)) {
+            let mut effect = self.effect_of(None, request)?;
+            effect.retain(|change| !self.setting.is_incidental(&change.location));
+            if !effect.is_empty() && effect.iter().all(is_damaged) {
                 return Ok(true);
             }
         }

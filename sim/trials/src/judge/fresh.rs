@@ -5,7 +5,7 @@ use super::{Asked, Judge};
 use crate::observation::Answer;
 use crate::rehearsal::Replacements;
 use crate::scene::{Depth, Request};
-use crate::state::another;
+use crate::state::{Source, another};
 use seedstorm_load::walk::{Field, fields};
 use seedstorm_protocols::pattern::is_random;
 use std::collections::BTreeSet;
@@ -77,8 +77,15 @@ impl Judge<'_> {
             let fresh = Request { replacements, ..request.clone() };
             let is_accepted =
                 self.reference(&[request.clone(), fresh.clone()], self.memory.depth)?.answers[1].is_success;
-            let changed = self.locations_changed(Some(request), &fresh)?;
-            if is_accepted && changed.is_subset(&first) && changed.len() > again.len() {
+            let (usual, other): (Vec<_>, Vec<_>) = self
+                .effect_of(Some(request), &fresh)?
+                .into_iter()
+                .partition(|change| first.contains(&change.location));
+            // No experiment has masked the noise of the reads yet.
+            let is_the_same_action =
+                other.iter().all(|change| change.source() == Source::Read && change.is_in_values());
+            let changed = BTreeSet::from_iter(usual.into_iter().map(|change| change.location));
+            if is_accepted && is_the_same_action && changed.len() > (&again & &first).len() {
                 return Ok(Some(fresh));
             }
         }

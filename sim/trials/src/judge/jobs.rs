@@ -61,13 +61,14 @@ impl Course {
             && [&self.since_the_fault, &self.from_the_step].into_iter().all(is_new_to)
     }
 
-    /// The same for an enum that is stored as a number. The job must have been on its way in that column, or else the
-    /// number may be an amount that was added twice.
-    fn has_a_new_code(&self, change: &Change, column: &String) -> bool {
+    /// The same for an enum that is stored as a number. The job must have been on its way in that column, and must have
+    /// finished no other since, or else the number may be an amount that was added twice.
+    fn has_a_new_code(&self, change: &Change, column: &str) -> bool {
         let [got, wanted] = values(change, column);
         let was_unfinished = |since: &Change| {
             (&since.location, &since.got) == (&change.location, &change.got)
                 && ![got, wanted].contains(&values(since, column)[1])
+                && since.columns().is_subset(&change.columns())
         };
         self.is_abandoned
             && got.is_some_and(|code| code.parse::<i64>().is_ok())
@@ -353,8 +354,13 @@ impl<'a> Judge<'a> {
         let (rehearsal, mut has_a_trace) = (self.rehearsal(), false);
         let profile = &rehearsal.profiles[self.setting.step];
         let is_the_queue = |(asset, touch): &(Asset, Touch)| {
+            // What a worker polls in SQLite is not heard, but it edits the rows that it finds.
+            let is_in_sqlite = rehearsal.stores.sqlite.iter().any(|(machine, _)| *machine == asset.machine());
+            let edits_it =
+                |(edited, how): &(Asset, Touch)| edited == asset && matches!(how, Touch::Updated(_));
             *touch == Touch::Added
                 && (matches!(asset, Asset::Keys(..))
+                    || is_in_sqlite && profile.late_changes.iter().any(edits_it)
                     || rehearsal.schedules.named.contains(bare(asset.name())))
         };
         let has_a_record = profile.changes.iter().any(is_the_queue);

@@ -1,9 +1,9 @@
 //! A balance may look like a time, and a long amount like a token. Such values are data if the step makes the same ones
-//! with other randomness, and for a time also a day later. They are then compared in every digit.
+//! with other randomness, and again a day later. They are then compared in every digit.
 
 use super::{Asked, Judge};
 use crate::scene::{Depth, Scene, Variation};
-use crate::state::{Location, Masks, Nominee, Shape, Source};
+use crate::state::{Location, Masks, Nominee, Source};
 use std::collections::BTreeSet;
 use std::slice;
 
@@ -38,7 +38,8 @@ impl Judge<'_> {
         depth: Depth,
         counts: &dyn Fn(&Location) -> bool,
     ) -> Asked<BTreeSet<Nominee>> {
-        if self.setting.starts_anew {
+        // A program may not survive the day.
+        if self.setting.starts_anew || self.rehearsal().schedules.is_unknown {
             return Ok(BTreeSet::new());
         }
         let own = self.setting.own();
@@ -67,18 +68,12 @@ impl Judge<'_> {
         let nominees_after = |scene: &Scene| Ok(masks.nominees(&self.see(scene)?.state));
         let mut steady = nominees_after(usual)?;
         steady.retain(|(location, ..), _| counts(location));
-        if !steady.is_empty() {
-            let again = nominees_after(&usual.varied(Variation::OtherRandomness))?;
-            steady.retain(|nominee, values| again.get(nominee) == Some(values));
-        }
-        // A time that is cut to its hour has not moved in that run.
-        if self.rehearsal().schedules.is_unknown {
-            steady.retain(|(.., shape), _| *shape != Shape::Time);
-        } else if steady.keys().any(|(.., shape)| *shape == Shape::Time) {
-            let later = nominees_after(&usual.varied(Variation::ADayLater))?;
-            steady.retain(|nominee @ (.., shape), values| {
-                *shape != Shape::Time || later.get(nominee) == Some(values)
-            });
+        // What is made from the hour has not changed in the first of these runs.
+        for variation in [Variation::OtherRandomness, Variation::ADayLater] {
+            if !steady.is_empty() {
+                let again = nominees_after(&usual.varied(variation))?;
+                steady.retain(|nominee, values| again.get(nominee) == Some(values));
+            }
         }
         Ok(steady.into_keys().collect())
     }

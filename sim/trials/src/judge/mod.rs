@@ -6,6 +6,7 @@
 //!
 //! | module | what it holds |
 //! |---|---|
+//! | `alarm` | what may be wrong, and which of that fails |
 //! | `references` | observations, and how a state differs from those of reference runs |
 //! | `lookalikes` | the values that look like times or tokens, and are data |
 //! | `divergence` | the sweep's one question: whether the stores differ |
@@ -13,7 +14,7 @@
 //! | `replies`, `listings` | whether a request was acknowledged, and the ids that a failed one has left |
 //! | `acceptances` | two racing requests that both succeed, where only one should |
 //! | `fresh`, `batches` | a second request with values of its own, and a request that is several |
-//! | `repair`, `chance` | whether a retry or time repairs the damage, and whether it is only noise |
+//! | `retry`, `repair`, `chance` | whether a retry or time repairs the damage, and whether it is only noise |
 //! | `jobs` | whether an acknowledged step is done once, whatever has happened to its jobs |
 //! | `start` | whether replicas that start at once leave what they do in turn |
 //! | `leftovers` | what is a cache, and which stored differences are worth no warning |
@@ -21,6 +22,7 @@
 //! | `grounds` | the stored rows behind the damage, which spare `repair` and `chance` their restarts |
 
 mod acceptances;
+mod alarm;
 mod batches;
 mod chance;
 mod divergence;
@@ -35,9 +37,11 @@ mod lookalikes;
 mod references;
 mod repair;
 mod replies;
+mod retry;
 mod service;
 mod start;
 
+pub(crate) use alarm::{Alarm, Flaw};
 pub use divergence::Divergence;
 pub(crate) use jobs::NEVER_FINISHED;
 pub(crate) use references::{Damage, Observations, Seen};
@@ -60,91 +64,6 @@ pub(crate) enum Stop {
 }
 
 pub(crate) type Asked<T> = Result<T, Stop>;
-
-/// What is wrong with a scene.
-#[derive(Clone)]
-pub(crate) struct Alarm {
-    pub(crate) scene: Scene,
-    pub(crate) flaw: Flaw,
-    pub(crate) damage: Damage,
-}
-
-impl Alarm {
-    /// One that no rows show.
-    pub(crate) fn new(scene: &Scene, flaw: Flaw) -> Self {
-        Alarm { scene: scene.clone(), flaw, damage: Damage::default() }
-    }
-}
-
-#[derive(Clone, PartialEq, Eq)]
-pub(crate) enum Flaw {
-    /// The reads show it, and nothing repairs it.
-    Lasting,
-    /// The same, where nothing at all is left of an acknowledged step.
-    Lost,
-    /// The next step is refused.
-    NotYetThere,
-    /// A clause about what no longer works.
-    Stuck(String),
-    /// A clause about what has become of a job.
-    NotOnce(&'static str),
-    /// Both requests of a race are accepted and have taken effect, although each serial order refuses one.
-    AcceptedTwice,
-    /// Two users have both got what one whole visit after the other refuses.
-    PastTheCheck,
-    /// The application no longer serves: what is damaged, a sentence about that, and the usual fix.
-    Broken {
-        what: String,
-        headline: String,
-        fix: &'static str,
-    },
-    // The others are warnings.
-    /// It serves worse for a while. Those with the same checker and subject are one.
-    Degraded {
-        checker: &'static str,
-        subject: String,
-        sentence: String,
-    },
-    /// The reads say that a job has failed.
-    FailedJob,
-    /// A job is lost before its worker has noted that it has taken it.
-    GapInTheQueue,
-    /// A callback does damage if it comes twice, which its sender was not seen to do.
-    OnlyIfRepeated,
-    OnlyStored,
-    RepairedByRetry,
-    /// The name of a read that lacks rows while a replica lags.
-    Stale(String),
-    /// A request that has failed has used up a number or a code.
-    Gap,
-    RepairedInTime,
-    /// A call that the file does not call a promise has failed, and the application shows that.
-    BestEffort,
-    /// A power loss has undone the last commit, as SQLite allows by default.
-    UnsyncedCommit,
-    /// An orderly restart loses it too.
-    Volatile,
-    /// One after the other, the second would have been refused.
-    BothAccepted,
-    /// The words of the reply, and of the store.
-    ServerError(String),
-}
-
-impl Flaw {
-    pub(crate) fn fails(&self) -> bool {
-        matches!(
-            self,
-            Flaw::Lasting
-                | Flaw::Lost
-                | Flaw::NotYetThere
-                | Flaw::Stuck(_)
-                | Flaw::NotOnce(_)
-                | Flaw::AcceptedTwice
-                | Flaw::PastTheCheck
-                | Flaw::Broken { .. }
-        )
-    }
-}
 
 /// In which scenes the schedulers run that a trial of the sweep pauses. Each tick may start a large program.
 #[derive(Clone, Copy, Default, PartialEq, Eq)]
@@ -179,6 +98,8 @@ pub(crate) struct Memory {
     pub(crate) goes_by_the_stores: bool,
     /// See [`Scene::only_reads`].
     only_reads: Vec<usize>,
+    /// See [`crate::state::Masks::are_replies_ordered`].
+    are_replies_ordered: bool,
     schedulers: Schedulers,
     /// How many the trial has.
     pub(crate) points: usize,
@@ -245,16 +166,17 @@ impl<'a> Judge<'a> {
         let (first, seen) = self.with_listed_ids(&first)?;
         let has_timed_out = seen.answers.iter().any(|it| it.has_timed_out);
         let failed = Vec::from_iter((0..seen.answers.len()).filter(|it| !seen.answers[*it].is_success));
-        if !has_timed_out
-            && self.nearest(seen, (&allowed(scene, &failed), depth), &|_| true)?.changes.is_empty()
-        {
-            return Ok(None);
+        if !has_timed_out {
+            let nearest = self.nearest(seen, (&allowed(scene, &failed), depth), &|_| true)?;
+            if nearest.changes.is_empty() {
+                return self.retry_what_looks_undone(&first, &nearest);
+            }
         }
         let in_doubt = self.in_doubt(scene, &seen)?;
         let mut orders = allowed(scene, &in_doubt);
         let damage = self.damage(seen, (&orders, depth), &|_| true)?;
         if damage.changes.is_empty() && !has_timed_out {
-            return Ok(None);
+            return self.retry_what_looks_undone(&first, &damage);
         } else if self.rests_on_an_unlink(&seen)
             && damage.changes.iter().all(|it| it.source() != Source::Files)
         {
@@ -360,10 +282,24 @@ impl<'a> Judge<'a> {
             judge.weigh_the_reads(&scene, in_doubt, orders, first)
         };
         self.allow_for_lost_sessions(&scene, first)?;
-        match self.failure_in_few_reads(seen, orders, question)? {
-            Some(failure) => Ok(Some(failure)),
-            None => question(self),
+        if let Some(failure) = self.failure_in_few_reads(seen, orders, question)? {
+            return Ok(Some(failure));
         }
+        let alarm = question(self)?;
+        // A query without `ORDER BY` may give its rows in any order, so that alone is no damage. It shows some if stored
+        // values differ too, such as positions. Two different steps may rightly come in either order in each list.
+        let is_hidden = alarm.as_ref().is_some_and(|alarm| alarm.flaw == Flaw::OnlyStored);
+        let is_one_step = scene.requests.iter().all(|request| request.step == self.setting.step);
+        let is_in_data =
+            |change: &Change| change.is_in_values() && !self.setting.is_incidental(&change.location);
+        if is_hidden && is_one_step && first.changes.iter().any(is_in_data) {
+            let mut judge = self.colleague();
+            judge.memory.are_replies_ordered = true;
+            if let Some(shown) = question(&mut judge)?.filter(|alarm| alarm.flaw != Flaw::OnlyStored) {
+                return Ok(Some(shown));
+            }
+        }
+        Ok(alarm)
     }
 
     fn weigh_the_reads(
@@ -400,6 +336,17 @@ impl<'a> Judge<'a> {
             if !has_all && !shown.changes.is_empty() {
                 return Err(Stop::Unchecked("its batch has too many calls to try all their orders".into()));
             }
+        }
+        // Such rows are listed in another order, which changes a binary reply, or the entry that a link leads to.
+        let masks = self.masks(self.memory.depth)?;
+        let has_only_other_ids = |(_, changes): &(Order, Vec<Change>)| {
+            masks.is_a_permutation(&Vec::from_iter(changes.iter().filter(|change| is_stored(change))))
+        };
+        if scene.is_a_race()
+            && shown.changes.iter().all(Change::is_in_values)
+            && first.from_each.iter().any(has_only_other_ids)
+        {
+            return Ok(None);
         }
         // Only now are the masks complete.
         let nothing = (&[Vec::new()][..], Depth::Shown);

@@ -20,8 +20,15 @@ pub(crate) struct Observations {
     differences: RefCell<BTreeMap<Comparison, Vec<Change>>>,
 }
 
-/// All that masks depend on: the reads if any were sent, what the requests have in them, and their sources.
-type MaskKey = (Option<Vec<usize>>, String, Vec<MaskSource>);
+/// All that masks depend on.
+#[derive(Clone, PartialEq, Eq, PartialOrd, Ord)]
+struct MaskKey {
+    /// As [`super::Memory`] has them. `None` if no reads were sent.
+    only_reads: Option<Vec<usize>>,
+    are_replies_ordered: bool,
+    sent: String,
+    sources: Vec<MaskSource>,
+}
 
 /// Two observations by their places, under masks.
 type Comparison = (MaskKey, [usize; 2]);
@@ -98,8 +105,12 @@ impl<'a> Judge<'a> {
 
     fn mask_key(&self, depth: Depth) -> MaskKey {
         let has_reads = depth > Depth::Stored;
-        let reads = has_reads.then(|| self.memory.only_reads.clone());
-        (reads, self.memory.sent.clone(), self.memory.mask_sources[usize::from(has_reads)].clone())
+        MaskKey {
+            only_reads: has_reads.then(|| self.memory.only_reads.clone()),
+            are_replies_ordered: has_reads && self.memory.are_replies_ordered,
+            sent: self.memory.sent.clone(),
+            sources: self.memory.mask_sources[usize::from(has_reads)].clone(),
+        }
     }
 
     pub(crate) fn masks(&self, depth: Depth) -> Asked<Rc<Masks>> {
@@ -110,20 +121,24 @@ impl<'a> Judge<'a> {
         if let Some(known) = self.observations.masks.borrow().get(&mask_key) {
             return Ok(known.clone());
         }
-        let (reads, sent, mask_sources) = &mask_key;
+        let MaskKey { only_reads: reads, are_replies_ordered, sent, sources: mask_sources } = &mask_key;
         let before =
             if reads.is_some() { &self.reference(&[], Depth::Shown)?.1.state } else { &self.setting.before };
         let (seen, earlier) = (|place: &usize| &self.observations.all[*place].1, mask_sources.split_last());
         let mut masks = match earlier {
             Some((_, earlier)) => {
-                Masks::clone(&*self.masks_after((reads.clone(), sent.clone(), earlier.to_vec()))?)
+                Masks::clone(&*self.masks_after(MaskKey { sources: earlier.to_vec(), ..mask_key.clone() })?)
             }
             None => Masks::new(before, self.setting.now_ms),
         };
         match mask_sources.last() {
             Some(MaskSource::Equal([one, other])) => masks.learn([&seen(one).state, &seen(other).state]),
             Some(MaskSource::Timing([one, other])) => {
-                masks.learn_durations([&seen(one).state, &seen(other).state])
+                let states = [&seen(one).state, &seen(other).state];
+                masks.learn_durations(states);
+                if self.observations.all[*one].0.is_a_reference() {
+                    masks.check_the_totals(states);
+                }
             }
             Some(MaskSource::Counting([once, twice])) => {
                 let given = Vec::from_iter(seen(once).answers[0].given.iter().map(|it| it.1.as_str()));
@@ -137,13 +152,16 @@ impl<'a> Judge<'a> {
             }
             None => {
                 masks.are_times_free = self.setting.is_long();
+                masks.are_replies_ordered = *are_replies_ordered;
                 masks.note_sent(sent);
                 masks.ignore(&self.setting.ignore);
                 masks.exact = match reads {
                     None => self.stored_lookalikes(&masks)?,
-                    Some(_) => {
-                        self.all_lookalikes(&masks, &*self.masks_after((None, sent.clone(), Vec::new()))?)?
-                    }
+                    Some(_) => self.all_lookalikes(
+                        &masks,
+                        &*self
+                            .masks_after(MaskKey { sources: Vec::new(), ..self.mask_key(Depth::Stored) })?,
+                    )?,
                 };
             }
         }

@@ -4,7 +4,7 @@
 use super::{Asked, Judge};
 use crate::observation::{Answer, Observation};
 use crate::scene::{Depth, Request, Scene, Variation};
-use crate::state::{Location, Source};
+use crate::state::{Change, Location, Source};
 use std::collections::BTreeSet;
 
 fn values<'c>(answer: &'c Answer, column: &str) -> Vec<&'c String> {
@@ -79,12 +79,16 @@ impl Judge<'_> {
         Ok(!self.reference(std::slice::from_ref(request), self.memory.depth)?.answers[0].is_unconfirmed)
     }
 
-    /// What a request changes, alone or after another: in the stores, or else in the reads.
     pub(crate) fn locations_changed(
         &self,
         first: Option<&Request>,
         request: &Request,
     ) -> Asked<BTreeSet<Location>> {
+        Ok(self.effect_of(first, request)?.into_iter().map(|change| change.location).collect())
+    }
+
+    /// What a request changes, alone or after another: in the stores, or else in the reads.
+    pub(super) fn effect_of(&self, first: Option<&Request>, request: &Request) -> Asked<Vec<Change>> {
         let (depth, order) = (self.memory.depth, Vec::from_iter(first.into_iter().chain([request]).cloned()));
         let after = self.reference(&order, depth)?;
         let changes = match first {
@@ -94,6 +98,6 @@ impl Judge<'_> {
             _ => self.difference(after, self.reference(&order[..order.len() - 1], depth)?, depth)?,
         };
         let source = if self.rehearsal().is_all_stored(request.step) { Source::Store } else { Source::Read };
-        Ok(changes.into_iter().map(|it| it.location).filter(|place| place.source() == source).collect())
+        Ok(changes.into_iter().filter(|change| change.source() == source).collect())
     }
 }

@@ -4,6 +4,7 @@
 //! |---|---|
 //! | `user` | sending single steps |
 //! | `race` | a second request while the first is held |
+//! | `retry` | what the user does after a failure |
 //! | `jobs` | waiting for what follows a request, and the faults that need that time |
 //! | `strain`, `later` | scenes that ask whether the application keeps serving |
 //! | `stored`, `reads` | the state at the end: what the stores hold, and what the application shows |
@@ -12,6 +13,7 @@ mod jobs;
 mod later;
 mod race;
 mod reads;
+mod retry;
 mod stored;
 mod strain;
 pub(crate) mod user;
@@ -31,7 +33,7 @@ use rt::time::{Instant, sleep, sleep_until};
 use seedstorm_load::walk::Walk;
 use seedstorm_protocols::sqlite::JOURNAL;
 use std::time::Duration;
-use user::{ask, go_on, insist, until};
+use user::{ask, go_on, until};
 
 /// A request that says nothing for so long waits for a lock, and a system that does is at rest.
 const QUIET: Duration = Duration::from_millis(400);
@@ -392,65 +394,6 @@ impl<'a, L: Lab> Player<'a, L> {
                 }
             }
             _ => self.start(scene.depth).await,
-        }
-    }
-
-    /// Gives the first step of the login that has failed, with its answer.
-    async fn log_in(&self, walk: &mut Walk) -> Option<(usize, Answer)> {
-        let mut failure = None;
-        for step in self.rehearsal.login_before(self.step) {
-            let reply =
-                insist(self.lab, &self.request(*step), walk, Instant::now() + self.lab.recovery()).await;
-            failure = failure.or(reply
-                .filter(|it| it.failure.is_some())
-                .map(|it| (*step, Answer::of(Some(it), [self.lab.now_ns(); 2]))));
-            self.load_the_next_page(*step, walk).await;
-        }
-        failure
-    }
-
-    async fn reload_forms(&self, step: usize, walk: &mut Walk) {
-        // A link that redirects is a command.
-        for form in
-            self.rehearsal.forms_of(step).into_iter().filter(|it| !self.rehearsal.profiles[*it].redirects())
-        {
-            self.lab.send(&self.request(form), walk).await;
-        }
-    }
-
-    /// As a user would, who logs in again and reloads the form if the first retry fails.
-    async fn retry(&self, scene: &Scene, walks: &mut [Walk], seen: &mut Observation) {
-        seen.retries.resize(scene.retries.len(), Answer::default());
-        let open = scene.retries.iter().zip(&mut seen.retries).filter(|it| scene.insists || !it.1.is_success);
-        for (place, answer) in open {
-            let (request, user) = (&scene.requests[*place], self.sender_of(&scene.requests[*place]));
-            let mut walk = user.walk.clone();
-            let commands =
-                if scene.starts_over { self.rehearsal.commands_before(request.step) } else { [].into() };
-            for command in &commands {
-                user.reload_forms(*command, &mut walk).await;
-                (_, walk) = user.submit(&user.request(*command), walk).await;
-            }
-            for is_last in [false, true] {
-                (*answer, walks[*place]) = self.submit(request, walk.clone()).await;
-                let is_turned_away = self.rehearsal.is_turned_away(request.step, answer);
-                if is_last || answer.is_success && !is_turned_away && !scene.insists {
-                    break;
-                }
-                if is_turned_away || user.is_probe_refused(&walk).await {
-                    user.log_in(&mut walk).await;
-                }
-                user.reload_forms(request.step, &mut walk).await;
-            }
-            // The reads keep to the old ids, since a second order does not mend the first.
-            for command in commands.iter().map(|command| &self.lab.steps()[*command]) {
-                for (name, old) in
-                    command.gives.iter().filter_map(|name| Some((*name, user.walk.value(command, *name)?)))
-                {
-                    walks[*place].set(command, name, old.clone());
-                }
-            }
-            self.settle(scene.depth).await;
         }
     }
 }

@@ -3,30 +3,29 @@
 //! | module | what it holds |
 //! |---|---|
 //! | `location` | tables, and the lists inside their rows |
-//! | `decoding` | any encoding as text, and JSON with all its digits |
-//! | `rows` | JSON, pages and plain text as rows |
+//! | `rows` | JSON, pages and plain text in any encoding as rows |
 //! | `shapes` | times and random words, which are masked for what they look like |
 //! | `counters` | the columns that count their rows, as ids do |
-//! | `totals` | the columns that add up random amounts |
+//! | `change` | one difference between two states |
 //! | `masks` | what reference runs disagree on, and what is left of a difference without it |
 
+mod change;
 mod counters;
-mod decoding;
 mod location;
 mod masks;
 mod rows;
 mod shapes;
 #[cfg(test)]
 mod tests;
-mod totals;
 
+pub(crate) use change::Change;
 pub(crate) use counters::split as split_number;
 pub(crate) use location::{CALLS, Location, Source, Table};
-pub(crate) use masks::{Change, Masks, Nominee, REPEATED, is_empty_value, touches};
+pub(crate) use masks::{Masks, Nominee, REPEATED, column_name, is_empty_value, touches};
 pub(crate) use rows::{Cells, Row, cells_of, count_results, count_rows, of_body};
 use serde::{Deserialize, Deserializer, Serialize, Serializer};
 use serde_json::{Value, json};
-pub(crate) use shapes::{Shape, another, has_date};
+pub(crate) use shapes::{another, has_date};
 use std::collections::{BTreeMap, BTreeSet};
 
 const UNREADABLE: &str = "(unreadable)";

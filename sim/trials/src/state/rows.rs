@@ -1,9 +1,13 @@
-//! Nested values as flat rows. Each element of a list is a row of its own, so that order does not count.
+//! Nested values as flat rows. Each element of a list is a row of its own.
 
-use super::decoding::{parse, spelling, text_of};
+use seedstorm_protocols::exact_json::{self, parse};
 use seedstorm_protocols::pattern::{is_random, without_numbers};
 use serde_json::{Map, Value, json};
+use std::borrow::Cow;
 use std::collections::{BTreeMap, BTreeSet};
+
+/// The column that has the key of an entry, where an object is used as a map.
+const KEY: &str = "(key)";
 
 /// The columns of a reply, each with a value that it has.
 pub(crate) type Cells = BTreeSet<(String, String)>;
@@ -16,6 +20,21 @@ pub(super) fn flatten(text: &str) -> Vec<(String, Row)> {
     let mut all = Vec::new();
     add_row(&mut all, String::new(), &parse(text).unwrap_or_else(|| text.into()));
     all
+}
+
+/// Whether a row of [`flatten`] is an entry of a list. Those of a map have no order.
+pub(super) fn is_ordered(list: &str, row: &Row) -> bool {
+    !list.is_empty() && !row.contains_key(KEY)
+}
+
+/// The entries of a list as one value, by the columns in which they differ.
+pub(super) fn summary_of(entries: &[Row]) -> String {
+    let varies =
+        |(column, value): &(&String, &String)| entries.iter().any(|other| other.get(*column) != Some(value));
+    let words = |entry: &Row| {
+        Vec::from_iter(entry.iter().filter(varies).map(|(_, value)| value.trim_matches('"'))).join(" ")
+    };
+    Value::from(Vec::from_iter(entries.iter().map(words)).join(", ")).to_string()
 }
 
 fn joined(outer: &str, inner: &str) -> String {
@@ -38,13 +57,13 @@ fn add_row(all: &mut Vec<(String, Row)>, list: String, value: &Value) {
                 for (key, value) in fields {
                     let is_a_number = |text: &str| text.starts_with(|it: char| it.is_ascii_digit());
                     if key.split(['-', ':']).any(is_a_number) || is_random(key) {
-                        add_row(all, inner(), &json!({ "(key)": key, "value": value }));
+                        add_row(all, inner(), &json!({ KEY: key, "value": value }));
                     } else {
                         ahead.push((joined(&name, key), value));
                     }
                 }
             }
-            _ => _ = row.insert(name, spelling(value)),
+            _ => _ = row.insert(name, exact_json::to_string(value)),
         }
     }
     all.push((list, row));
@@ -57,6 +76,23 @@ pub(crate) fn of_body(body: &[u8]) -> Value {
         true => of_page(&text),
         false => text.lines().collect(),
     })
+}
+
+/// `None` for binary data. Without a byte order mark, text that is no UTF-8 is read as Latin-1. That may misspell it, but
+/// keeps every difference and all markup.
+fn text_of(bytes: &[u8]) -> Option<Cow<'_, str>> {
+    let utf_16 = |rest: &[u8], unit: fn([u8; 2]) -> u16| {
+        let (pairs, []) = rest.as_chunks() else { return None };
+        String::from_utf16(&Vec::from_iter(pairs.iter().copied().map(unit))).ok().map(Cow::from)
+    };
+    let is_binary = |byte: &u8| byte.is_ascii_control() && !byte.is_ascii_whitespace();
+    match (str::from_utf8(bytes), bytes) {
+        (Ok(text), _) => Some(text.trim_start_matches('\u{feff}').into()),
+        (_, [0xff, 0xfe, rest @ ..]) => utf_16(rest, u16::from_le_bytes),
+        (_, [0xfe, 0xff, rest @ ..]) => utf_16(rest, u16::from_be_bytes),
+        _ if bytes.iter().any(is_binary) => None,
+        _ => Some(String::from_iter(bytes.iter().copied().map(char::from)).into()),
+    }
 }
 
 /// A word that has the shape of no number, time or token, so that only an experiment can mask it.

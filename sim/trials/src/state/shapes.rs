@@ -33,12 +33,9 @@ pub(super) fn shape_of(value: &str, now_s: f64, sent: &str) -> Option<Shape> {
     if steady(value, now_s, sent) == value || is_masked_in_its_numbers(text) {
         return None;
     }
-    let has_a_time = replace_words(text, |word| as_a_time(word, now_s).is_some()) != text;
     match as_a_time(text, now_s) {
         Some(seconds) => ((seconds - now_s).abs() > PRESENT_S).then_some(Shape::Time),
-        None if has_a_time || has_time_of_day(text) || ends_with_the_present(text, now_s) => {
-            Some(Shape::Time)
-        }
+        None if has_time_of_day(text) || ends_with_the_present(text, now_s) => Some(Shape::Time),
         None => Some(Shape::Token),
     }
 }

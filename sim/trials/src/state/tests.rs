@@ -49,7 +49,6 @@ fn times_and_tokens_are_masked_unasked() {
             json!({ "text": "Xk39dLq0PzA7mW2cRt5Ub1E" }),
         ),
         (json!({ "text": "Edited 01/01/2022 00:21" }), json!({ "text": "Edited 01/01/2022 00:22" })),
-        (json!({ "tags": ["a", "b"] }), json!({ "tags": ["b", "a"] })),
     ] {
         assert!(!differ(&masks, &one, &other), "{one} and {other}");
     }
@@ -179,6 +178,16 @@ fn a_page_is_its_texts_and_visible_fields() {
 }
 
 #[test]
+fn a_stored_list_keeps_its_order_unless_equal_runs_disagree_on_it() {
+    let (mut masks, row) = (Masks::new(&State::default(), NOW_MS), |tags: [&str; 3]| json!({ "tags": tags }));
+    let [usual, turned, other] = [["a", "b", "c"], ["b", "a", "c"], ["c", "b", "a"]].map(row);
+    assert!(differ(&masks, &turned, &usual));
+    masks.learn([&table(std::slice::from_ref(&usual)), &table(&[other])]);
+    assert!(!differ(&masks, &turned, &usual) && differ(&masks, &row(["a", "b", "d"]), &usual));
+    assert_eq!(Vec::from_iter(masks.names()), ["db: t tags[] (order)"]);
+}
+
+#[test]
 fn a_reply_keeps_its_differences_in_any_encoding() {
     let page = |votes: u8| format!("<p>Köln {votes}</p>");
     let utf_16 = |text: String, unit: fn(u16) -> [u8; 2]| {
@@ -191,6 +200,7 @@ fn a_reply_keeps_its_differences_in_any_encoding() {
     assert_eq!(of_body("\u{feff}[1]".as_bytes()), json!([1]));
     let masks = Masks::new(&State::default(), NOW_MS);
     assert!(differ(&masks, &of_body(&[0x81, 0, 7]), &of_body(&[0x81, 0, 8])));
+    assert!(differ(&masks, &of_body(b"[90071992547409.931]"), &of_body(b"[90071992547409.932]")));
 }
 
 #[test]
@@ -313,19 +323,6 @@ proptest! {
         let (masks, both) = (Masks::new(&State::default(), NOW_MS), table(&[one.clone(), other.clone()]));
         prop_assert_eq!(masks.difference(&both, &table(&[other, one.clone()])), []);
         prop_assert_ne!(masks.difference(&both, &table(&[one])), []);
-    }
-
-    #[test]
-    fn numbers_that_differ_in_any_digit_differ(whole in "-?[1-9][0-9]{0,30}", fraction in "[0-9]{0,30}") {
-        let [one, other] = [1, 2].map(|last| of_body(format!(r#"["\"9", {whole}.{fraction}{last}]"#).as_bytes()));
-        let values = |row: &Value| super::rows::flatten(&row.to_string());
-        prop_assert_ne!(values(&one), values(&other));
-        prop_assert_eq!(&values(&one)[0].1[""], r#""\"9""#);
-    }
-
-    #[test]
-    fn looking_for_long_numbers_turns_no_text_into_json(text in r#"([\[\]",\\é.e-]|0|12345678901234567890){0,12}"#) {
-        prop_assert_eq!(super::decoding::parse(&text).is_some(), serde_json::from_str::<Value>(&text).is_ok());
     }
 
     #[test]

@@ -1,14 +1,19 @@
 //! The difference between two states, without what two runs of the same requests disagree on.
 
-use super::decoding::{parse, spelling};
+mod order;
+mod totals;
+
+use super::change::{Change, differing};
 use super::rows::{Row, flatten};
 use super::shapes::{Shape, is_a_date, is_a_token, shape_of, steady};
-use super::totals::{self, Sums, Total};
 use super::{Location, Source, State, Table, counters};
-use crate::rehearsal::{Touch, bare};
+use crate::rehearsal::Touch;
+use order::ORDER;
+use seedstorm_protocols::exact_json;
 use seedstorm_protocols::pattern::MASK;
 use std::collections::{BTreeMap, BTreeSet};
 use std::rc::Rc;
+use totals::{Sums, Total};
 
 /// In place of a masked value that has to be unique.
 pub(crate) const REPEATED: &str = "the same in two rows";
@@ -33,73 +38,9 @@ enum Mask {
 /// The values of one shape in one column.
 pub(crate) type Nominee = (Location, String, Shape);
 
-/// A row that only one state has, or that differs.
-#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub(crate) struct Change {
-    pub(crate) location: Location,
-    pub(crate) got: Option<Row>,
-    pub(crate) wanted: Option<Row>,
-    /// It differs only in that a failed request has used up a number. Users see that, but it is no damage.
-    pub(crate) is_a_gap: bool,
-}
-
-impl Change {
-    fn new(location: &Location, got: Option<Row>, wanted: Option<Row>) -> Self {
-        Change { location: location.clone(), got, wanted, is_a_gap: false }
-    }
-
-    /// Whether both states have the row with the same columns, and `holds` for the two values of each that differs.
-    pub(crate) fn is_only_in(&self, holds: impl Fn([&str; 2]) -> bool) -> bool {
-        let Some((got, wanted)) = self.got.as_ref().zip(self.wanted.as_ref()) else { return false };
-        differing(got, wanted)
-            .all(|it| got.get(it).zip(wanted.get(it)).is_some_and(|(one, other)| holds([one, other])))
-    }
-
-    /// Whether both states have the row, with the same columns.
-    pub(crate) fn is_in_values(&self) -> bool {
-        self.is_only_in(|_| true)
-    }
-
-    pub(crate) fn source(&self) -> Source {
-        self.location.source()
-    }
-
-    /// That of a stored row, as statements name it.
-    pub(crate) fn table(&self) -> Option<&str> {
-        if let Table::Stored { name, .. } = &self.location.table { Some(bare(name)) } else { None }
-    }
-
-    /// Whether only one of the states has the row.
-    pub(crate) fn is_a_row(&self) -> bool {
-        self.got.is_some() != self.wanted.is_some()
-    }
-
-    /// Whether it is a row too many that is like the one which a step `usually` adds, but without its amount. Such a row
-    /// marks the step as cancelled.
-    pub(crate) fn is_a_tombstone_of(&self, usually: &Change) -> bool {
-        let rows = self.got.as_ref().zip(usually.got.as_ref()).filter(|_| self.location == usually.location);
-        let Some((own, usual)) = rows.filter(|_| self.wanted.is_none() && usually.wanted.is_none()) else {
-            return false;
-        };
-        let is_emptied = |column: &String| own.get(column).is_some_and(|it| is_empty_value(it));
-        let was_an_amount =
-            |column: &String| usual.get(column).is_some_and(|it| it.parse::<f64>().is_ok_and(|it| it != 0.0));
-        differing(own, usual).all(is_emptied) && differing(own, usual).any(was_an_amount)
-    }
-
-    /// Those that differ, if both states have the row.
-    pub(crate) fn columns(&self) -> BTreeSet<&String> {
-        self.got.iter().zip(&self.wanted).flat_map(|(got, wanted)| differing(got, wanted)).collect()
-    }
-}
-
 /// As the report lists a column that is masked.
-fn column_name(location: &Location, column: &str) -> String {
+pub(crate) fn column_name(location: &Location, column: &str) -> String {
     format!("{location} {column}").trim_end().to_owned()
-}
-
-fn differing<'r>(one: &'r Row, other: &'r Row) -> impl Iterator<Item = &'r String> {
-    one.keys().chain(other.keys()).filter(|column| one.get(*column) != other.get(*column))
 }
 
 /// What each of two multisets has more of.
@@ -119,8 +60,9 @@ pub(crate) fn touches(rows: [&[String]; 2]) -> BTreeSet<Touch> {
     }
     let [gone, new] = surplus(rows);
     let cells = |rows: Vec<&String>| {
-        let parsed = rows.into_iter().filter_map(|row| parse(row)?.as_object_mut().map(std::mem::take));
-        Vec::from_iter(parsed.flatten().map(|(column, value)| (column, spelling(&value))))
+        let parsed =
+            rows.into_iter().filter_map(|row| exact_json::parse(row)?.as_object_mut().map(std::mem::take));
+        Vec::from_iter(parsed.flatten().map(|(column, value)| (column, exact_json::to_string(&value))))
     };
     match new.len().cmp(&gone.len()) {
         std::cmp::Ordering::Greater => [Touch::Added].into(),
@@ -136,6 +78,8 @@ pub(crate) struct Masks {
     now_s: f64,
     /// A job that is retried ends hours later, so no new time is compared.
     pub(crate) are_times_free: bool,
+    /// The order of a list counts in a reply too, and not only in a store.
+    pub(crate) are_replies_ordered: bool,
     sent: String,
     /// What the file does not want compared.
     ignored: Vec<String>,
@@ -167,10 +111,6 @@ impl Masks {
             ..Masks::default()
         };
         Masks { old_sums: masks.sums(before).into(), ..masks }
-    }
-
-    fn sums(&self, state: &State) -> Sums {
-        totals::sums(state, &|value| steady(value, self.now_s, "") == value)
     }
 
     /// The new values of a state that are masked for their shapes, and may be data all the same. A token in a new row is
@@ -336,15 +276,7 @@ impl Masks {
     /// Masks as little as makes two reference runs of the same requests equal.
     pub(crate) fn learn(&mut self, states: [&State; 2]) {
         self.learn_with(&[Mask::New, Mask::Whole], states);
-        if !self.columns.is_empty() {
-            let sums = states.map(|state| self.sums(state));
-            for total in totals::find(&self.old_sums, sums.each_ref()) {
-                self.totals.entry(total).or_insert(true);
-            }
-            self.totals
-                .iter_mut()
-                .for_each(|(total, holds)| *holds &= total.mismatch(sums.each_ref()).is_none());
-        }
+        self.learn_totals(states);
     }
 
     /// The same for two replies to one read with nothing in between, of which no value is worth keeping.
@@ -387,6 +319,9 @@ impl Masks {
         }
         let rest = self.unmatched(states).into_keys();
         self.unchecked.extend(rest);
+        for change in self.reorderings(states) {
+            self.leave_out(&change.location, ORDER);
+        }
     }
 
     pub(crate) fn difference(&self, got: &State, wanted: &State) -> Vec<Change> {
@@ -404,31 +339,8 @@ impl Masks {
         }
         self.account_for_counters(&mut changes, [got, wanted]);
         changes.extend(self.wrong_totals([got, wanted]));
+        changes.extend(self.reorderings([got, wanted]));
         changes
-    }
-
-    /// One for each masked total that is the sum of none of its terms.
-    fn wrong_totals(&self, states: [&State; 2]) -> Vec<Change> {
-        let mut by_column = BTreeMap::<_, Vec<_>>::new();
-        for (total, _) in self.totals.iter().filter(|(_, holds)| **holds) {
-            let (location, column) = &total.column;
-            let is_masked = self.columns.get(location).is_some_and(|masks| masks.contains_key(column));
-            if is_masked && !self.is_ignored(location, column) {
-                by_column.entry(&total.column).or_default().push(total);
-            }
-        }
-        if by_column.is_empty() {
-            return Vec::new();
-        }
-        let sums = states.map(|state| self.sums(state));
-        let change = |((location, column), totals): (&(Location, String), Vec<&Total>)| {
-            let mismatches: Option<Vec<_>> =
-                totals.iter().map(|total| total.mismatch(sums.each_ref())).collect();
-            let [got, wanted] =
-                mismatches?[0].map(|number| Row::from([(column.clone(), number.to_string())]));
-            Some(Change::new(location, Some(got), Some(wanted)))
-        };
-        by_column.into_iter().filter_map(change).collect()
     }
 
     /// The new values in each column that counts, with repetitions.

@@ -1,6 +1,8 @@
 //! A total of random amounts varies from run to run, so it is masked. It must still be the sum of those amounts.
 
-use super::{Location, State};
+use super::Masks;
+use crate::state::shapes::steady;
+use crate::state::{Change, Location, Row, State};
 use std::collections::BTreeMap;
 
 /// Sums of decimal fractions are not exact.
@@ -22,7 +24,7 @@ pub(super) type Sums = BTreeMap<Column, Sum>;
 /// A column that grows or falls by the numbers in the new rows of another.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) struct Total {
-    pub(super) column: Column,
+    column: Column,
     terms: Column,
     falls: bool,
 }
@@ -35,7 +37,7 @@ fn only_number(value: &str) -> Option<f64> {
 }
 
 /// Times move together too, so only values that are `plain` are added.
-pub(super) fn sums(state: &State, is_plain: &dyn Fn(&str) -> bool) -> Sums {
+fn sums(state: &State, is_plain: &dyn Fn(&str) -> bool) -> Sums {
     let mut all = Sums::new();
     for (location, row) in state.tables().flat_map(|table| state.flat(table)) {
         for (column, value) in row {
@@ -49,7 +51,7 @@ pub(super) fn sums(state: &State, is_plain: &dyn Fn(&str) -> bool) -> Sums {
 }
 
 /// From the state before some requests, and two runs of those.
-pub(super) fn find(before: &Sums, runs @ [one, other]: [&Sums; 2]) -> Vec<Total> {
+fn find(before: &Sums, runs @ [one, other]: [&Sums; 2]) -> Vec<Total> {
     let varies = |(column, sum): &(&Column, &Sum)| {
         other
             .get(column)
@@ -69,8 +71,8 @@ pub(super) fn find(before: &Sums, runs @ [one, other]: [&Sums; 2]) -> Vec<Total>
 }
 
 impl Total {
-    /// The total of the first state and what its terms add up to, if the second state shows that these should be equal.
-    pub(super) fn mismatch(&self, [got, wanted]: [&Sums; 2]) -> Option<[f64; 2]> {
+    /// The total that was `got`, and what it should be. `None` if it differs from the `wanted` one just as its terms do.
+    fn mismatch(&self, [got, wanted]: [&Sums; 2]) -> Option<[f64; 2]> {
         let values = |column| {
             let (own, usual) = (got.get(column)?, wanted.get(column)?);
             (own.count == usual.count).then_some([own.value, usual.value])
@@ -79,5 +81,57 @@ impl Total {
         let expected = usual_total + if self.falls { usual_terms - terms } else { terms - usual_terms };
         ((total - expected).abs() > ROUNDING)
             .then_some([total, (expected / ROUNDING).round() / ROUNDING.recip()])
+    }
+}
+
+impl Masks {
+    /// From two reference runs whose noise has been masked.
+    pub(super) fn learn_totals(&mut self, states: [&State; 2]) {
+        // A job that is retried may count its wait as a part of a total.
+        if !self.columns.is_empty() && !self.are_times_free {
+            let sums = states.map(|state| self.sums(state));
+            for total in find(&self.old_sums, sums.each_ref()) {
+                self.totals.entry(total).or_insert(true);
+            }
+        }
+        self.check_the_totals(states);
+    }
+
+    pub(super) fn sums(&self, state: &State) -> Sums {
+        sums(state, &|value| steady(value, self.now_s, "") == value)
+    }
+
+    /// A column is no total if two reference runs disagree on that.
+    pub(crate) fn check_the_totals(&mut self, states: [&State; 2]) {
+        if !self.totals.is_empty() {
+            let sums = states.map(|state| self.sums(state));
+            self.totals
+                .iter_mut()
+                .for_each(|(total, holds)| *holds &= total.mismatch(sums.each_ref()).is_none());
+        }
+    }
+
+    /// One for each masked total that is the sum of none of its terms.
+    pub(super) fn wrong_totals(&self, states: [&State; 2]) -> Vec<Change> {
+        let mut by_column = BTreeMap::<_, Vec<_>>::new();
+        for (total, _) in self.totals.iter().filter(|(_, holds)| **holds) {
+            let (location, column) = &total.column;
+            let is_masked = self.columns.get(location).is_some_and(|masks| masks.contains_key(column));
+            if is_masked && !self.is_ignored(location, column) {
+                by_column.entry(&total.column).or_default().push(total);
+            }
+        }
+        if by_column.is_empty() {
+            return Vec::new();
+        }
+        let sums = states.map(|state| self.sums(state));
+        let change = |((location, column), totals): (&(Location, String), Vec<&Total>)| {
+            let mismatches: Option<Vec<_>> =
+                totals.iter().map(|total| total.mismatch(sums.each_ref())).collect();
+            let [got, wanted] =
+                mismatches?[0].map(|number| Row::from([(column.clone(), number.to_string())]));
+            Some(Change::new(location, Some(got), Some(wanted)))
+        };
+        by_column.into_iter().filter_map(change).collect()
     }
 }

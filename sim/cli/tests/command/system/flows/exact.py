@@ -16,13 +16,16 @@ SCHEMA = """
 CREATE TABLE IF NOT EXISTS cell (name PRIMARY KEY, value);
 CREATE TABLE IF NOT EXISTS item (id INTEGER PRIMARY KEY, kind, value);
 CREATE TABLE IF NOT EXISTS part (item, name);
+CREATE TABLE IF NOT EXISTS document AS SELECT 0 is_archived, 1 revision;
 INSERT OR IGNORE INTO cell VALUES ('votes', 40), ('gift', 1), ('seats', 1);
+INSERT OR IGNORE INTO cell VALUES ('place of ann', 1), ('place of bob', 2), ('place of cleo', 3);
 """
 UPDATES = {
     "votes": lambda old: old + 1,
     "cents": lambda old: (old or 1_650_000_000_000) - 10,
     "wei": lambda old: str(int(old or 10**24) + 5),
     "parked": lambda old: (datetime.fromisoformat(old or "2022-12-24T08:01:00") + timedelta(minutes=5)).isoformat(),
+    "queue": lambda old: json.dumps([*(queue := json.loads(old or '["a", "b", "c"]'))[1:], queue[0]]),
     "cart": lambda old: base64.b64encode(base64.b64decode(old or "") + b"Lamp, 12 Euro; Desk").decode(),
     # These three are noise, whoever writes last.
     "expiry": lambda _: int(time.time()) // 60 * 60 + 86_400,
@@ -75,6 +78,10 @@ def post(db, name, argument):
         put(db, argument, UPDATES[argument](value_of(db, argument)))
     elif name == "spend":
         spend(db)
+    elif name == "swap":
+        first, last = value_of(db, "place of ann"), value_of(db, "place of cleo")
+        put(db, "place of ann", last)
+        put(db, "place of cleo", first)
     elif name == "order":
         return place_an_order(db)
     elif name in ("book", "sell", "like"):
@@ -85,7 +92,17 @@ def post(db, name, argument):
             return 200, {}
         put(db, name, 1)
         return 200, {"id": add(db, name)}
+    elif name == "archive":
+        if db.execute("SELECT is_archived FROM document").fetchall()[0][0]:
+            return 409, {}
+        db.execute("UPDATE document SET is_archived = 1, revision = revision + 1")
+    elif name == "tags":
+        for tag in ("red", "green"):
+            add(db, tag)
     elif name == "codes":
+        if argument == "seldom" and (value_of(db, "asked") or 0) > time.time() - 600:
+            return 429, {}
+        put(db, "asked", time.time())
         return 200, {"id": add(db, "code", 1)}
     elif name in ("redeem", "confirm", "pay"):
         # A gift works once. A code can be had again, and so can an unpaid order, but that is the user's own.
@@ -99,7 +116,9 @@ def post(db, name, argument):
 
 
 def get(db, name, argument):
-    if name == "cell":
+    if name == "queue":
+        return json.loads(value_of(db, "queue") or "[]")
+    elif name == "cell":
         return {"value": value_of(db, argument)}
     elif name == "paid":
         return {"value": value_of(db, f"paid {argument}")}
@@ -114,6 +133,13 @@ def get(db, name, argument):
         return {"credit": f"{value_of(db, 'credit') or 50_000} points", "amounts": [row[0] for row in amounts]}
     elif name == "item":
         return {"kinds": db.execute("SELECT kind FROM item WHERE id = ?", [argument]).fetchall()}
+    elif name == "places":
+        names = db.execute("SELECT name FROM cell WHERE name LIKE 'place of %' ORDER BY value, name").fetchall()
+        return "\n".join(row[0] for row in names).encode()
+    elif name == "mailbox":
+        return {"code": db.execute("SELECT max(id) FROM item").fetchall()[0][0]}
+    elif name == "export":
+        return b"\0".join(row[0].encode() for row in db.execute("SELECT kind FROM item ORDER BY id"))
     elif name == "index":
         return {"cursor": "next"}
     elif name == "page":

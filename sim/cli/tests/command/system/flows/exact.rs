@@ -4,8 +4,7 @@
 use crate::Sandbox;
 
 /// A step is a method and a path, and perhaps the name and the pointer of a value that it gives.
-#[track_caller]
-fn run(technique: &str, mode: &str, steps: &[&str], code: i32) -> String {
+fn application(technique: &str, mode: &str, steps: &[&str]) -> (Sandbox, String) {
     let step = |step: &&str| match Vec::from_iter(step.split(' '))[..] {
         [method, path] => format!("[[flow.step]]\nmethod = '{method}'\npath = '{path}'\n"),
         [method, path, name, pointer] => {
@@ -21,6 +20,12 @@ fn run(technique: &str, mode: &str, steps: &[&str], code: i32) -> String {
          command = ['/usr/bin/python3', '-S', '-B', 'exact.py', '{mode}']\n\
          [workload]\nkind = 'flows'\nprotocol = 'http'\nport = 8080\nscenario = 'visit.toml'\n"
     );
+    (sandbox, file)
+}
+
+#[track_caller]
+fn run(technique: &str, mode: &str, steps: &[&str], code: i32) -> String {
+    let (sandbox, file) = application(technique, mode, steps);
     let writes = steps.iter().filter(|step| step.starts_with("POST")).count() as u32;
     sandbox.test(&file, 1 + writes, code)
 }
@@ -62,6 +67,21 @@ fn a_read_shows_damage_in_any_encoding_and_in_its_last_digit() {
 }
 
 #[test]
+fn damage_in_one_column_comes_with_the_entry_that_ignores_it() {
+    let (sandbox, file) = application("races", "broken", &["POST /update/votes", "GET /cell/votes"]);
+    let screen = sandbox.test(&file, 2, 1);
+    let entry = r#"ignore = ["GET /cell/votes value", "api: cell value"]"#;
+    assert!(screen.contains(entry), "{screen}");
+    sandbox.test(&format!("{file}{entry}"), 6, 0);
+}
+
+#[test]
+fn a_read_shows_damage_by_the_order_of_its_entries() {
+    assert_only_the_bug_fails("interruptions", &["POST /swap", "GET /places"], "order");
+    assert_only_the_bug_fails("races", &["POST /update/queue", "GET /queue"], "b, c, a");
+}
+
+#[test]
 fn a_total_of_random_amounts_has_to_be_their_sum() {
     assert_only_the_bug_fails("races", &["POST /spend", "GET /statement"], "GET /statement");
 }
@@ -71,6 +91,12 @@ fn two_acceptances_fail_if_both_take_effect_and_warn_if_only_a_log_has_two_rows(
     assert_only_the_bug_fails("races", &["POST /book id /id", "GET /item/${id}"], "make 2 rows in `item`");
     assert_only_the_bug_fails("races", &["POST /sell", "GET /cell/votes"], "at -1");
     assert!(run("races", "broken", &["POST /like", "GET /cell/like"], 0).contains("hidden-damage"));
+    assert!(run("races", "broken", &["POST /archive", "GET /cell/votes"], 0).contains("hidden-damage"));
+}
+
+#[test]
+fn new_rows_that_have_got_each_others_ids_are_no_damage() {
+    run("races", "broken", &["POST /tags", "GET /export"], 0);
 }
 
 #[test]
@@ -83,7 +109,19 @@ fn a_retry_that_is_refused_for_good_fails_with_any_status() {
 
 #[test]
 fn a_user_may_ask_for_another_code_but_a_second_order_does_not_mend_the_first() {
-    run("interruptions", "broken", &["POST /codes id /id", "POST /confirm/${id}", "GET /cell/reward"], 0);
+    for first in [
+        &["POST /codes id /id"][..],
+        &["POST /codes/seldom id /id"],
+        &["POST /codes", "GET /mailbox id /code"],
+    ] {
+        let screen = run(
+            "interruptions",
+            "broken",
+            &[first, &["POST /confirm/${id}", "GET /cell/reward"]].concat(),
+            0,
+        );
+        assert!(screen.contains("only if its user starts over at `POST /codes"), "{screen}");
+    }
     let steps = ["POST /codes id /id", "POST /pay/${id}", "GET /paid/${id}"];
     assert_only_the_bug_fails("interruptions", &steps, "a retry gets 409");
 }

@@ -1,0 +1,72 @@
+//! Differences in nothing but order: that of the entries of a list, and that in which new rows have got their ids.
+
+use super::{Masks, surplus};
+use crate::state::rows::{flatten, is_ordered, summary_of};
+use crate::state::{Change, Location, Row, Source, State, Table};
+use std::collections::BTreeMap;
+
+/// In place of a column, for a list that has the right entries in another order.
+pub(super) const ORDER: &str = "(order)";
+
+impl Masks {
+    /// Whether the `changes` say only that new rows have got each other's numbers, as those of interleaved requests do.
+    pub(crate) fn is_a_permutation(&self, changes: &[&Change]) -> bool {
+        let is_permuted = |location: &Location, column: &String| {
+            let own = changes.iter().filter(|change| change.location == *location);
+            let (mut numbers, mut rests) = ([Vec::new(), Vec::new()], [Vec::new(), Vec::new()]);
+            for (side, row) in own.flat_map(|change| [(0, &change.got), (1, &change.wanted)]) {
+                let mut rest = row.clone().unwrap_or_default();
+                let is_a_new_number =
+                    |cell: &(String, String)| cell.1.parse::<u64>().is_ok() && self.is_new(location, cell);
+                let Some(number) = rest.remove_entry(column).filter(is_a_new_number) else { return false };
+                numbers[side].push(number);
+                rests[side].push(rest);
+            }
+            surplus(numbers).concat().is_empty() && surplus(rests).concat().is_empty()
+        };
+        let has_such_a_column = |change: &&Change| {
+            change.got.iter().flat_map(Row::keys).any(|column| is_permuted(&change.location, column))
+        };
+        !changes.is_empty() && changes.iter().all(has_such_a_column)
+    }
+
+    /// The entries of each list in a stored row or a reply, in their order.
+    fn lists(&self, table: &Table, rows: Vec<&String>) -> BTreeMap<Location, Vec<Vec<Row>>> {
+        let mut all = BTreeMap::<_, Vec<_>>::new();
+        for row in rows {
+            let mut own = BTreeMap::<_, Vec<_>>::new();
+            for (list, entry) in flatten(row).into_iter().filter(|(list, entry)| is_ordered(list, entry)) {
+                let location = Location::new(table, list);
+                own.entry(location.clone()).or_default().push(self.masked(&location, entry));
+            }
+            own.into_iter().for_each(|(location, entries)| all.entry(location).or_default().push(entries));
+        }
+        all
+    }
+
+    /// One change for each list that has the same entries in both states, but in another order.
+    pub(super) fn reorderings(&self, states: [&State; 2]) -> Vec<Change> {
+        let counts = |table: &&Table| {
+            table.source() == Source::Store || table.source() == Source::Read && self.are_replies_ordered
+        };
+        let mut changes = Vec::new();
+        for table in states[0].tables().filter(counts).filter(|it| states[0].rows(it) != states[1].rows(it)) {
+            let [got, wanted] =
+                surplus(states.map(|state| state.rows(table))).map(|rows| self.lists(table, rows));
+            for (location, own) in got {
+                let is_masked = self.columns.get(&location).is_some_and(|masks| masks.contains_key(ORDER))
+                    || self.unchecked.contains(&location)
+                    || self.is_ignored(&location, ORDER);
+                let lists = surplus([&own[..], wanted.get(&location).map_or(&[], Vec::as_slice)]);
+                if let ([own, ..], [usual, ..], false) = (&lists[0][..], &lists[1][..], is_masked)
+                    && surplus([*own, *usual]).iter().all(Vec::is_empty)
+                {
+                    let [got, wanted] =
+                        [own, usual].map(|entries| Row::from([(ORDER.into(), summary_of(entries))]));
+                    changes.push(Change::new(&location, Some(got), Some(wanted)));
+                }
+            }
+        }
+        changes
+    }
+}
