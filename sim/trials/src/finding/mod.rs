@@ -32,6 +32,9 @@ use std::collections::{BTreeMap, BTreeSet};
 const WIDTH: usize = 92;
 /// A column that more reads show is hardly a side issue.
 const MOST_IGNORED: usize = 4;
+const ACCEPTED_TWICE: &str = "succeeds and takes effect, although one after the other the second is refused";
+const PAST_THE_CHECK: &str =
+    "succeeds for both users, although the second is refused on the way if it comes later";
 const QUEUE_GAP: &str = "is acknowledged, and its job is lost, since the worker takes a job off its queue before it notes \
     that. A queue that does both at once has no such gap";
 
@@ -169,12 +172,8 @@ impl Alarm {
             // A hold that loses a job has outlasted a timeout, and has raced with nothing.
             Flaw::NotOnce(NEVER_FINISHED) if checker == "serializability" => ("atomicity", NEVER_FINISHED.into()),
             Flaw::NotOnce(words) => (checker, (*words).into()),
-            Flaw::AcceptedTwice => {
-                (checker, "succeeds and takes effect, although one after the other the second is refused".into())
-            }
-            Flaw::PastTheCheck => {
-                (checker, "succeeds for both users, although the second is refused on the way if it comes later".into())
-            }
+            Flaw::AcceptedTwice => (checker, ACCEPTED_TWICE.into()),
+            Flaw::PastTheCheck => (checker, PAST_THE_CHECK.into()),
             Flaw::FailedJob => ("failed-job", format!("is acknowledged, and the reads then say that its job has failed: {tables}")),
             Flaw::GapInTheQueue => ("queue-gap", QUEUE_GAP.into()),
             Flaw::OnlyIfRepeated => {

@@ -142,11 +142,7 @@ impl<'a> Judge<'a> {
                 |it: &Change| course.since_the_fault.iter().any(|own| overlaps(own, it) && own.got == it.got);
             let is_unfinished = scene.point.is_some() && !damage.changes.iter().any(has_gone_on);
             let is_overdone = damage.changes.iter().any(|it| it.wanted.is_none());
-            let is_told = damage
-                .changes
-                .iter()
-                .any(|it| course.has_a_new_state(it, self.is_in_its_record(&course, it)))
-                || has_a_trace && is_unfinished;
+            let is_told = self.tells_of_a_failure(&course, &damage.changes) || has_a_trace && is_unfinished;
             if is_told && !is_overdone && !damage.changes.is_empty() {
                 return Ok(Some(Alarm { scene, flaw: Flaw::FailedJob, damage }));
             } else if scene.requests.len() == 1 {
@@ -209,11 +205,7 @@ impl<'a> Judge<'a> {
                 let order = std::slice::from_ref(&alarm.damage.order);
                 let left = self.nearest(self.see(&alarm.scene)?, (order, Depth::Shown), &is_shown)?.changes;
                 let flaw =
-                    if left.iter().any(|it| course.has_a_new_state(it, self.is_in_its_record(&course, it))) {
-                        Flaw::FailedJob
-                    } else {
-                        Flaw::Lasting
-                    };
+                    if self.tells_of_a_failure(&course, &left) { Flaw::FailedJob } else { Flaw::Lasting };
                 (!left.is_empty()).then_some(Alarm { flaw, ..alarm })
             }
             _ => Some(alarm),
@@ -320,6 +312,10 @@ impl<'a> Judge<'a> {
                 .map(|it| it.1.trim_matches('"').to_owned())
                 .collect(),
         })
+    }
+
+    fn tells_of_a_failure(&self, course: &Course, changes: &[Change]) -> bool {
+        changes.iter().any(|change| course.has_a_new_state(change, self.is_in_its_record(course, change)))
     }
 
     /// Whether a change is in a row that the step has added, or in a read of the id that it has given.

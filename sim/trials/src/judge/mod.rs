@@ -337,15 +337,7 @@ impl<'a> Judge<'a> {
                 return Err(Stop::Unchecked("its batch has too many calls to try all their orders".into()));
             }
         }
-        // Such rows are listed in another order, which changes a binary reply, or the entry that a link leads to.
-        let masks = self.masks(self.memory.depth)?;
-        let has_only_other_ids = |(_, changes): &(Order, Vec<Change>)| {
-            masks.is_a_permutation(&Vec::from_iter(changes.iter().filter(|change| is_stored(change))))
-        };
-        if scene.is_a_race()
-            && shown.changes.iter().all(Change::is_in_values)
-            && first.from_each.iter().any(has_only_other_ids)
-        {
+        if scene.is_a_race() && self.has_only_other_ids(first, &shown)? {
             return Ok(None);
         }
         // Only now are the masks complete.
@@ -378,6 +370,16 @@ impl<'a> Judge<'a> {
         }
         let flaw = if is_undone { Flaw::Lost } else { Flaw::Lasting };
         self.confirm(Alarm { scene, flaw, damage: shown }, &orders)
+    }
+
+    /// Whether new rows have only got each other's ids in the `first` damage. They are then listed in another order, which
+    /// may change the values that are `shown`: a binary reply, or the entry that a link leads to.
+    fn has_only_other_ids(&self, first: &Damage, shown: &Damage) -> Asked<bool> {
+        let masks = self.masks(self.memory.depth)?;
+        let is_a_permutation = |(_, changes): &(Order, Vec<Change>)| {
+            masks.is_a_permutation(&Vec::from_iter(changes.iter().filter(|change| is_stored(change))))
+        };
+        Ok(shown.changes.iter().all(Change::is_in_values) && first.from_each.iter().any(is_a_permutation))
     }
 
     /// Masks what an orderly restart changes. If that is all that the step shows, it gives that.

@@ -86,17 +86,11 @@ impl Judge<'_> {
         }
         let is_kept_out = self.is_kept_out(&again, &after)?
             || is_unseen && !left.changes.is_empty() && self.is_refused_after_any_restart(scene, &after)?;
-        if !left.changes.is_empty()
-            && !is_kept_out
-            && let Some(command) = self.way_to_start_over(&retried, after, &orders)?
-        {
-            let [own, command] = [self.setting.step, command].map(|step| self.rehearsal().name(step));
-            self.memory.omissions.insert(format!(
-                "`{own}` works again only if its user starts over at `{command}`, and is unchecked in what that costs"
-            ));
-            return match is_unseen {
-                true => alarm(Flaw::OnlyStored, stored),
-                false => alarm(Flaw::RepairedByRetry, shown),
+        if !left.changes.is_empty() && !is_kept_out && self.can_start_over(&retried, after, &orders)? {
+            return if is_unseen {
+                alarm(Flaw::OnlyStored, stored)
+            } else {
+                alarm(Flaw::RepairedByRetry, shown)
             };
         }
         if left.changes.is_empty() || is_kept_out {
@@ -115,15 +109,28 @@ impl Judge<'_> {
         if self.is_only_another_number(&left)? {
             return alarm(Flaw::Gap, left);
         }
-        // The list has the attempt that has failed, too.
-        let is_one_more = |it: &Change| it.wanted.is_none() && it.source() != Source::Promise;
-        if self.has_lost_only_a_call(scene, &*self.see(scene)?)
-            && after.retries.iter().all(|it| it.is_success)
-            && left.changes.iter().all(is_one_more)
-        {
+        if self.lists_a_failed_call(scene, &after, &left)? {
             return alarm(Flaw::BestEffort, left);
         }
         self.confirm(Alarm { scene: retried, flaw: Flaw::Lasting, damage: left }, &orders)
+    }
+
+    /// Whether all that is `left` after a retry is a further row for the attempt whose call has failed.
+    fn lists_a_failed_call(&self, scene: &Scene, after: &Observation, left: &Damage) -> Asked<bool> {
+        let is_one_more = |change: &Change| change.wanted.is_none() && change.source() != Source::Promise;
+        Ok(self.has_lost_only_a_call(scene, &*self.see(scene)?)
+            && after.retries.iter().all(|answer| answer.is_success)
+            && left.changes.iter().all(is_one_more))
+    }
+
+    /// It tells the report if so, since that need not be free.
+    fn can_start_over(&mut self, retried: &Scene, after: Seen<'_>, orders: &[Order]) -> Asked<bool> {
+        let Some(command) = self.way_to_start_over(retried, after, orders)? else { return Ok(false) };
+        let [own, command] = [self.setting.step, command].map(|step| self.rehearsal().name(step));
+        self.memory.omissions.insert(format!(
+            "`{own}` works again only if its user starts over at `{command}`, and is unchecked in what that costs"
+        ));
+        Ok(true)
     }
 
     /// The earlier command from which a user whose retry was refused reaches the state of one of the `orders`, as by asking

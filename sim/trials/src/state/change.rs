@@ -1,9 +1,14 @@
 //! One difference between two states.
 
-use super::masks::is_empty_value;
 use super::{Location, Row, Source, Table};
 use crate::rehearsal::bare;
 use std::collections::BTreeSet;
+
+const EMPTY: [&str; 4] = ["null", "\"\"", "0", "false"];
+
+pub(crate) fn is_empty_value(value: &str) -> bool {
+    EMPTY.contains(&value)
+}
 
 /// A row that only one state has, or that differs.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]

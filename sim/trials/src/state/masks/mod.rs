@@ -3,7 +3,7 @@
 mod order;
 mod totals;
 
-use super::change::{Change, differing};
+use super::change::{Change, differing, is_empty_value};
 use super::rows::{Row, flatten};
 use super::shapes::{Shape, is_a_date, is_a_token, shape_of, steady};
 use super::{Location, Source, State, Table, counters};
@@ -19,11 +19,6 @@ use totals::{Sums, Total};
 pub(crate) const REPEATED: &str = "the same in two rows";
 /// A row is paired with the nearest among so many others.
 const MOST_CANDIDATES: usize = 50;
-const EMPTY: [&str; 4] = ["null", "\"\"", "0", "false"];
-
-pub(crate) fn is_empty_value(value: &str) -> bool {
-    EMPTY.contains(&value)
-}
 
 /// How much of a column is masked.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
@@ -211,7 +206,7 @@ impl Masks {
     }
 
     fn is_new(&self, location: &Location, cell: &(String, String)) -> bool {
-        !EMPTY.contains(&&*cell.1) && self.old.get(location).is_none_or(|old| !old.contains(cell))
+        !is_empty_value(&cell.1) && self.old.get(location).is_none_or(|old| !old.contains(cell))
     }
 
     fn masked(&self, location: &Location, row: Row) -> Row {
