@@ -232,7 +232,10 @@ impl Host for RealHost<'_> {
                 let note = self.notes().outputs.secrets(self.system()).hide(note);
                 self.tell(note);
             }
-            self.observer.map(|it| it.alone_until_ns.get_or_init(|| self.now_ns()));
+            if let Some(observer) = self.observer {
+                observer.alone_until_ns.get_or_init(|| self.now_ns());
+                observer.listener.catch_up().await;
+            }
         }
         Ok(workload)
     }

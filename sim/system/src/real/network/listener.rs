@@ -22,13 +22,15 @@ use std::io::{self, IoSliceMut};
 use std::net::Ipv4Addr;
 use std::os::fd::AsRawFd;
 use std::sync::{Arc, Weak};
-use std::time::{Duration, SystemTime, UNIX_EPOCH};
+use std::time::{Duration, Instant, SystemTime, UNIX_EPOCH};
 
 /// The share of one core that it may use, and how much of that it may save up.
 const BUDGET: f64 = 0.03;
 const SAVINGS: Duration = Duration::from_millis(200);
 /// Frames carry the times of their arrival, so they are fetched many at a time.
 const NAP: Duration = Duration::from_millis(30);
+/// For the thread, which has ended if it could not enter the namespace.
+const LONGEST_WAIT: Duration = Duration::from_secs(2);
 const LARGEST_FRAME: usize = 1 << 17;
 /// Of Ethernet, IPv4, and TCP with its timestamps; and where the flags are among those.
 const HEADER_BYTES: u32 = 66;
@@ -138,6 +140,14 @@ impl Listener {
         let work = move || setns(hub, CloneFlags::CLONE_NEWNET).map(|()| listen(socket, clients, &shared));
         std::thread::Builder::new().name("listener".into()).spawn(work)?;
         Ok(Listener(state))
+    }
+
+    /// Returns when it has heard all frames so far. The last of them wait in the socket until its nap is over.
+    pub(in crate::real) async fn catch_up(&self) {
+        let (asked_ns, began) = (now_ns(), Instant::now());
+        while self.0.lock().until_ns < asked_ns && began.elapsed() < LONGEST_WAIT {
+            tokio::time::sleep(NAP / 4).await;
+        }
     }
 
     /// The calls so far, each with the time of its beginning. No later ones are kept.
