@@ -38,8 +38,10 @@ impl Judge<'_> {
         depth: Depth,
         counts: &dyn Fn(&Location) -> bool,
     ) -> Asked<BTreeSet<Nominee>> {
-        // A program may not survive the day.
-        if self.setting.starts_anew || self.rehearsal().schedules.is_unknown {
+        // The experiment on caches is made after the last step.
+        let has_a_step = self.setting.step < self.rehearsal().profiles.len();
+        let may_not_survive_a_day = self.rehearsal().schedules.is_unknown;
+        if !has_a_step || self.setting.starts_anew || may_not_survive_a_day {
             return Ok(BTreeSet::new());
         }
         let own = self.setting.own();
