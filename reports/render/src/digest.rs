@@ -12,12 +12,13 @@ pub(crate) const MOST_LINES: usize = 10;
 const ROW: usize = 90;
 
 /// By checker, the most telling first. A warning that has none is among the rest.
-const NEXT_STEPS: [(&str, &str); 28] = [
+const NEXT_STEPS: [(&str, &str); 29] = [
     ("no-flow", "Record a visit that writes, and then lists what it has written"),
     ("failing-requests", "Run `seedstorm test --dry-run`, and mend those steps"),
     ("outdated-case", "Make the case fit the system file, or delete it"),
     ("process-ends", "Read the program's last lines with --logs"),
     ("hidden-damage", "Add a read of those rows to the visit, to learn whether users notice"),
+    ("worker-state", "Keep it in a store, unless each process may have its own"),
     ("server-error", "Catch that error, and refuse the request with a 4xx"),
     ("leak", "Release it when the request ends"),
     ("stuck-request", "Unless that is meant, give back connections and locks on every path"),

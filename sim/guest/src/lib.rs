@@ -105,6 +105,9 @@ mod waiters;
 #[cfg(supported)]
 #[doc(hidden)]
 pub mod work;
+#[cfg(supported)]
+#[doc(hidden)]
+pub mod workers;
 
 #[cfg(supported)]
 pub use abi::Fault;

@@ -14,7 +14,7 @@ use std::path::{Path, PathBuf};
 use std::sync::Weak;
 
 /// Between two looks at whether a thread may go on.
-const GLANCE_NS: u64 = 1_000_000;
+pub(crate) const GLANCE_NS: u64 = 1_000_000;
 /// A thread that is woken may need the interpreter's global lock too. Python hands that over after 5 ms, and Ruby after
 /// 100 ms.
 const HEAD_START_NS: u64 = 120_000_000;

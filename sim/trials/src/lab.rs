@@ -68,6 +68,9 @@ pub struct Sample {
 /// The frames of the application, the innermost first, each with whether it is in a package that was installed.
 pub type Stack = Vec<(Frame, bool)>;
 
+/// One of several processes that accept from the same socket, by its machine and its id.
+pub type Worker = (usize, i32);
+
 /// By machine, how many things its programs hold of each kind that can run out, such as `connections`.
 pub type Stocks = BTreeMap<(usize, String), u64>;
 
@@ -136,6 +139,11 @@ pub trait Lab {
     fn hold_calls(&self, holds: bool);
     /// For this time, a thread that has begun to wait for a lock in memory since then gets it as soon as it is free.
     fn make_locks_fair(&self, machine: usize, since_ns: u64, time: Duration);
+    /// The workers of the application that have accepted their socket's first connection since the last call, and those
+    /// of its second.
+    fn take_workers(&self) -> [Vec<Worker>; 2];
+    /// For this time, the other workers leave the connections to these.
+    fn favour_workers(&self, workers: &[Worker], time: Duration);
     /// When the trap has kept a call from a server that is silent or absent.
     fn attempts(&self) -> Vec<u64>;
     /// Those of the application.

@@ -44,11 +44,11 @@ mod trial;
 
 pub use experiments::{find_stores, rehearse, rehearse_aside};
 pub use finding::{Finding, unmasked};
-pub use judge::Divergence;
+pub use judge::{Divergence, LENIENCIES, Leniency};
 pub use kinds::{
     Column, PlannedTrial, checker, columns, is_of_service, may_find_nothing, planned_trials, title,
 };
-pub use lab::{Asset, Call, Dumped, Lab, Sample, Stack, Stocks, StoreLocations};
+pub use lab::{Asset, Call, Dumped, Lab, Sample, Stack, Stocks, StoreLocations, Worker};
 pub use player::Users;
 pub use player::user::{go_on, pause_after};
 pub use recipe::Recipe;

@@ -1,5 +1,6 @@
 //! What is seen of a scene. Plain data, and all that the judge knows.
 
+use crate::lab::Worker;
 use crate::state::{Cells, State, cells_of, count_results, count_rows};
 use seedstorm_load::connection::Failure;
 use seedstorm_load::walk::Reply;
@@ -7,6 +8,7 @@ use seedstorm_protocols::pattern::without_numbers;
 use seedstorm_protocols::trace::Event;
 use serde::{Deserialize, Serialize};
 use std::collections::{BTreeMap, BTreeSet};
+use std::time::Duration;
 
 /// What has come of a request. It has no `Debug`: what was sent may be secret.
 #[derive(Clone, Default, Serialize, Deserialize)]
@@ -169,6 +171,9 @@ pub(crate) struct Observation {
     /// When the hold ended, a store owed an answer to a statement that was sent during it.
     #[serde(default)]
     pub(crate) has_a_blocked_statement: bool,
+    /// For each request of a race, the worker processes that have served it.
+    #[serde(default)]
+    pub(crate) workers: [Vec<Worker>; 2],
     /// When a first start was over.
     #[serde(default)]
     pub(crate) ready_ns: u64,
@@ -201,6 +206,13 @@ pub(crate) struct Observation {
 }
 
 impl Observation {
+    /// The most by which a reading of the clock in this run may differ from one in the `other`, in seconds.
+    pub(crate) fn skew_s(&self, other: &Observation) -> f64 {
+        let first_ns = self.answers.iter().chain(&other.answers).map(|answer| answer.sent_ns).min();
+        let last_ns = self.at_ns.max(other.at_ns);
+        Duration::from_nanos(last_ns.saturating_sub(first_ns.unwrap_or(last_ns))).as_secs_f64()
+    }
+
     /// Whether a read is turned away that the `other` run gets served. Some are turned away in every run, such as those of
     /// a user who logs in later.
     pub(crate) fn is_logged_out_unlike(&self, other: &Observation) -> bool {

@@ -228,7 +228,39 @@ impl Rehearsal {
                 "a trial sends only the {MOST_READS} distinct reads that are nearest to its step"
             ));
         }
+        all.extend(self.reads_that_come_too_early());
         all
+    }
+
+    /// The last step that has to be sent before a read can be, apart from other reads.
+    fn command_behind(&self, read: usize) -> Option<usize> {
+        let first_giver = |name: &usize| (0..read).find(|step| self.profiles[*step].gives.contains(name));
+        let givers = self.profiles[read].needs.iter().filter_map(first_giver);
+        givers
+            .filter_map(
+                |giver| if self.can_be_reread(giver) { self.command_behind(giver) } else { Some(giver) },
+            )
+            .max()
+    }
+
+    /// A clause about the reads that might show the damage of a step, and need a value from a later one that writes.
+    fn reads_that_come_too_early(&self) -> Option<String> {
+        let may_show = |read: usize, step: usize| {
+            let written =
+                Vec::from_iter(self.profiles[step].own.iter().flat_map(|event| self.tables_written(event)));
+            let mut tables = self.profiles[read].own.iter().flat_map(|event| &event.statement.reads);
+            written.is_empty() || tables.any(|table| written.contains(&table))
+        };
+        let tried = self.tried();
+        let is_left_out = |read: &usize| {
+            let command = self.command_behind(*read).unwrap_or_default();
+            tried.iter().any(|step| *step < command && self.writes(*step) && may_show(*read, *step))
+        };
+        let names = BTreeSet::from_iter(
+            self.reads().filter(is_left_out).map(|read| format!("`{}`", self.name(read))),
+        );
+        let names = names.into_iter().reduce(|all, next| format!("{all}, {next}"))?;
+        Some(format!("a trial leaves out the reads that need a value from a later step that writes: {names}"))
     }
 }
 

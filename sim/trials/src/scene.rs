@@ -1,6 +1,6 @@
 //! One course of events from the moment before a step. Plain data.
 
-use crate::lab::Asset;
+use crate::lab::{Asset, Worker};
 use seedstorm_load::walk::Edit;
 use seedstorm_protocols::pattern::is_random;
 use seedstorm_protocols::trace::Event;
@@ -31,6 +31,8 @@ pub struct Request {
     pub(crate) leaps: usize,
     /// In a scene of service, its form is loaded again for each copy.
     pub(crate) reloads: bool,
+    /// These processes serve it, if they can.
+    pub(crate) workers: Vec<Worker>,
 }
 
 impl From<usize> for Request {

@@ -44,7 +44,7 @@ impl Rehearsal {
         let mut covered = BTreeSet::new();
         for index in by_likelihood {
             let mut stores = self.stores_of(steps[index]);
-            if !stores.is_subset(&covered) {
+            if !stores.is_subset(&covered) || self.is_acknowledged_early(steps[index]) {
                 covered.append(&mut stores);
                 chosen.push((index, TrialKind::PowerLoss));
             }
@@ -58,6 +58,12 @@ impl Rehearsal {
     fn has_a_dependency_of_its_own(&self, step: usize) -> bool {
         let mut requests = self.tried_with(step).into_iter().map(|(request, _)| request);
         requests.any(|request| self.dependencies(request).any(|(_, call)| !self.passes_on(request, call)))
+    }
+
+    /// Whether a step changes data after its reply, and no trial of a job would break that off.
+    fn is_acknowledged_early(&self, step: usize) -> bool {
+        let profile = &self.profiles[step];
+        !self.has_jobs(step) && self.data_changes(profile).any(|change| profile.late_changes.contains(change))
     }
 
     fn stores_of(&self, step: usize) -> BTreeSet<Store> {
@@ -93,17 +99,18 @@ mod tests {
 
     #[test]
     fn each_store_has_one_power_loss_and_each_kind_of_service_one_step() {
-        let mut steps = ["orders", "mails", "uploads", "imports", "notes"].map(step_that_adds_to);
+        let mut steps = ["orders", "mails", "uploads", "imports", "notes", "drafts"].map(step_that_adds_to);
         steps[1].own.push(write(WEB, REDIS, "queue"));
         let file = |path: &str| (Asset::File(WEB, path.into()), Touch::Updated(String::new()));
         steps[2].changes.insert(file("/tmp/part"));
         steps[2].temporary_files.insert(file("/tmp/part").0);
         steps[3].changes.insert(file("/data/import"));
+        steps[5].late_changes.insert(file("/data/draft"));
         let subjects = rehearsal(steps.into()).subjects(0);
         let chosen = |kind| {
             Vec::from_iter((0..subjects.len()).filter(|step| subjects[*step].represents.contains(&kind)))
         };
-        assert_eq!(chosen(TrialKind::PowerLoss), [0, 1, 3]);
+        assert_eq!(chosen(TrialKind::PowerLoss), [0, 1, 3, 5]);
         for kind in [
             TrialKind::Crowd,
             TrialKind::Again,

@@ -374,10 +374,8 @@ impl<'a, L: Lab> Trial<'a, L> {
             omissions
                 .push(format!("`{name}` is unchecked in {places}, on which its reference runs disagree"));
         }
-        (
-            masks.iter().flat_map(|it| it.names()).map(|it| unmasked(&it)).collect(),
-            omissions.iter().map(|it| unmasked(it)).collect(),
-        )
+        let names = masks.iter().flat_map(|it| it.names()).chain(self.observations.hidden_by_shapes());
+        (names.map(|it| unmasked(&it)).collect(), omissions.iter().map(|it| unmasked(it)).collect())
     }
 
     /// The columns that it has found to be noise, each with whether empty and old values are too.

@@ -3,6 +3,7 @@
 use super::addresses::encode;
 use crate::abi::{OrErrno, Result, Stop, fail, fail_if};
 use crate::files::{Description, Identity, Interface, Netlink, READABLE, Socket, Subject, WRITABLE};
+use crate::tap::GLANCE_NS;
 use crate::tasks::{Restart, Thread};
 use kernel::net::{Address, Descriptor, Family, Kind};
 use libc::*;
@@ -186,8 +187,18 @@ impl Thread {
         let description = self.process.file(fd)?;
         let listener = check_flags(flags).and(socket_of(&description))?;
         self.process.free_descriptor(0)?;
-        let (inner, peer) =
-            self.when_ready(&description, READABLE, 0, || Ok(listener.inner.accept()?)).await?;
+        let attempt = || {
+            let waits =
+                self.leaves_connections_to_another(fd, &description) && description.ready(READABLE) != 0;
+            Ok(if waits { None } else { Some(listener.inner.accept()?) })
+        };
+        let (inner, peer) = loop {
+            match self.when_ready(&description, READABLE, 0, attempt).await? {
+                Some(connection) => break connection,
+                None => self.system.clock.sleep(GLANCE_NS).await,
+            }
+        };
+        self.note_a_connection(fd, &description);
         let socket = self.adopt(inner, listener.has_records);
         socket.inherit(listener);
         socket.is_sought.set(!socket.is_unix());

@@ -55,6 +55,7 @@ pub(super) struct Wiretap {
 
 /// On the programs of `system`, from now on.
 pub(super) fn install(world: &World, system: &Arc<System>, wiretap: &Arc<Mutex<Wiretap>>) {
+    guest::workers::reset();
     wiretap.lock().trace.shared_machines = system.flows().flat_map(|load| load.targets.clone()).collect();
     let (own, tap) = (system.clone(), wiretap.clone());
     world.set_tap(Some(Arc::new(move |world, write| {
@@ -108,6 +109,7 @@ pub(super) fn remove(world: &World) {
     guest::tap::set(None);
     guest::tap::set_for_locks(None);
     guest::tap::set_for_reads(None);
+    guest::workers::reset();
 }
 
 impl Wiretap {

@@ -137,7 +137,11 @@ impl Watch {
     pub(super) fn used_in(self, visit: &Rehearsal) -> StoreLocations {
         let mut stores = self.stores;
         stores.accounts.retain(|account| visit.events().any(|it| is_with(it, account)));
-        let changed = visit.profiles.iter().flat_map(|it| &it.changes).map(|(asset, _)| asset.machine());
+        // Until a store is first spoken to, the files that it writes by itself look like the application's.
+        let is_data =
+            |asset: &&Asset| !matches!(asset, Asset::File(machine, _) if !visit.fronts.contains(machine));
+        let assets = visit.profiles.iter().flat_map(|profile| &profile.changes).map(|(asset, _)| asset);
+        let changed = assets.filter(is_data).map(Asset::machine);
         let addressed = visit.events().filter(|it| !it.statement.writes.is_empty());
         let addressed = addressed
             .filter_map(|it| if let Peer::Server(machine, _) = it.peer { Some(machine) } else { None });

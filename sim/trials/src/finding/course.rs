@@ -94,6 +94,23 @@ impl Wording<'_> {
         unmasked(&(self.hide)(event.shape()))
     }
 
+    /// Whether an event of a race belongs to the page that the request which has ended first has redirected to. The other
+    /// request keeps to its connections, or to its usual statements.
+    fn is_of_the_next_page(&self, scene: &Scene, seen: &Observation, event: &Event) -> bool {
+        let [first, rival] = &seen.answers[..] else { return false };
+        let (ended, other) = if rival.at_ns < first.at_ns { (rival, 0) } else { (first, 1) };
+        if self.setting.waits_for_jobs || ended.location.is_none() || event.at_ns <= ended.at_ns {
+            return false;
+        }
+        let mut earlier = seen.events.iter().filter(|own| own.at_ns <= ended.at_ns);
+        let usual = &self.setting.rehearsal.profiles[scene.requests[other].step].own;
+        let may_be_the_others = earlier
+            .rfind(|own| own.connection == event.connection)
+            .is_some_and(|own| seen.is_of_the_rival(own) == (other == 1))
+            || usual.iter().any(|own| own.shape() == event.shape());
+        other == 0 && event.at_ns < seen.released_ns || !may_be_the_others
+    }
+
     /// Those that write, and those that read what is written. If they are many, only those about the damaged tables.
     pub(super) fn statements(
         &self,
@@ -109,23 +126,34 @@ impl Wording<'_> {
         let damaged = &BTreeSet::from_iter(damage.changes.iter().filter_map(Change::table)) & &written;
         let is_narrowed = seen.events.len() > 4 * CONTEXT && !damaged.is_empty();
         let is_in_a_plain_file = aimed.file().is_some() && rehearsal.sqlite_of(aimed).is_none();
+        let is_about_the_damage = |event: &Event| {
+            let mut tables = event.statement.reads.iter().chain(&event.statement.writes);
+            event.statement.is_first_write && !is_narrowed
+                || tables.any(|table| if is_narrowed { &damaged } else { &written }.contains(bare(table)))
+        };
+        // A commit without the statements of its transaction would look like a second one.
+        let ends_what_matters = |commit: &Event| {
+            let transaction = |event: &Event| (event.connection, event.statement.transaction);
+            let mut own = seen.events.iter().filter(|event| transaction(event) == transaction(commit));
+            commit.statement.does_work || own.any(is_about_the_damage)
+        };
         let matters = |place: &usize| {
             let it = &seen.events[*place];
-            if rehearsal.sqlite_of(it).is_some() {
+            if self.is_of_the_next_page(scene, seen, it) {
+                return false;
+            } else if rehearsal.sqlite_of(it).is_some() {
                 return it.at_ns <= last_ns;
             }
             let is_needless = !rehearsal.is_foreground(it) && !it.statement.commits
                 || it.file().is_some() && (!is_in_a_plain_file || !rehearsal.is_in_a_data_file(it));
             let is_routine =
                 || seen.events.iter().filter(|other| other.shape() == it.shape()).count() > CONTEXT;
-            let mut tables = it.statement.reads.iter().chain(&it.statement.writes);
             it.at_ns <= last_ns
                 && !(self.setting.waits_for_jobs && is_routine())
                 && !is_needless
-                && (it.statement.is_first_write && !is_narrowed
-                    || it.statement.commits
-                    || it.act == Act::Callback
-                    || tables.any(|it| if is_narrowed { &damaged } else { &written }.contains(bare(it))))
+                && (is_about_the_damage(it)
+                    || it.statement.commits && ends_what_matters(it)
+                    || it.act == Act::Callback)
         };
         let line = |is_rival, text: &str| Statement {
             request: usize::from(is_rival),

@@ -35,6 +35,8 @@ const MOST_IGNORED: usize = 4;
 const ACCEPTED_TWICE: &str = "succeeds and takes effect, although one after the other the second is refused";
 const PAST_THE_CHECK: &str =
     "succeeds for both users, although the second is refused on the way if it comes later";
+const UNSYNCED_COMMIT: &str =
+    "is undone, since SQLite does not sync the removal of its journal. `PRAGMA synchronous = EXTRA` keeps it";
 const QUEUE_GAP: &str = "is acknowledged, and its job is lost, since the worker takes a job off its queue before it notes \
     that. A queue that does both at once has no such gap";
 
@@ -146,74 +148,75 @@ impl Alarm {
         counted.map(of).reduce(|all, next| all | next).unwrap_or(8)
     }
 
-    /// Its checker, and what that says of the step.
-    fn words(&self, checker: &'static str, tables: &str) -> (&'static str, String) {
+    /// `usual` is that of its kind of trial.
+    fn checker(&self, usual: &'static str) -> &'static str {
+        if let Some(rule) = self.flaw.leniency() {
+            return rule.warning;
+        }
+        match self.flaw {
+            Flaw::Lasting | Flaw::Lost | Flaw::NotOnce(_) if self.breaks_a_promise() => "lost-write",
+            Flaw::Lasting if self.scene.is_a_power_loss() => "lost-write",
+            Flaw::Lost => "lost-write",
+            Flaw::Stuck(_) => "recovery",
+            // A hold that loses a job has outlasted a timeout, and has raced with nothing.
+            Flaw::NotOnce(NEVER_FINISHED) if usual == "serializability" => "atomicity",
+            _ => usual,
+        }
+    }
+
+    fn breaks_a_promise(&self) -> bool {
+        self.damage.changes.iter().any(|change| change.source() == Source::Promise)
+    }
+
+    /// What it says of the step.
+    fn predicate(&self, tables: &str) -> String {
         let Self { scene, flaw, damage } = self;
-        let is_promise = damage.changes.iter().any(|it| it.source() == Source::Promise);
         match flaw {
-            Flaw::Lasting | Flaw::Lost | Flaw::NotOnce(_) if is_promise => {
-                ("lost-write", "makes a promised call too often, or too seldom".to_owned())
+            Flaw::Lasting | Flaw::Lost | Flaw::NotOnce(_) if self.breaks_a_promise() => {
+                "makes a promised call too often, or too seldom".into()
             }
-            Flaw::Lasting if scene.is_a_race() => (checker, "leaves what no serial order does".into()),
+            Flaw::Lasting if scene.is_a_race() => "leaves what no serial order does".into(),
             Flaw::Lasting if !scene.is_a_power_loss() && scene.retries.is_empty() => {
-                (checker, "is acknowledged, but not done as usual".into())
+                "is acknowledged, but not done as usual".into()
             }
             Flaw::Lasting if !scene.is_a_power_loss() => {
-                (checker, "is half done, and a retry does not repair that".into())
+                "is half done, and a retry does not repair that".into()
             }
-            Flaw::Lasting if self.harm() == 1 => ("lost-write", "is acknowledged, and then not done as usual".into()),
-            Flaw::Lasting => ("lost-write", "is acknowledged, and a part of it is then not there".into()),
-            Flaw::Lost => ("lost-write", "is acknowledged, and then not there".into()),
-            Flaw::NotYetThere => {
-                (checker, "is acknowledged, and the user's next step is refused".into())
+            Flaw::Lasting if self.harm() == 1 => "is acknowledged, and then not done as usual".into(),
+            Flaw::Lasting => "is acknowledged, and a part of it is then not there".into(),
+            Flaw::Lost => "is acknowledged, and then not there".into(),
+            Flaw::NotYetThere => "is acknowledged, and the user's next step is refused".into(),
+            Flaw::Broken { headline: words, .. } | Flaw::Degraded { sentence: words, .. } => words.clone(),
+            Flaw::Stuck(what) => format!("leaves the system stuck: {what}"),
+            Flaw::NotOnce(words) => (*words).into(),
+            Flaw::AcceptedTwice => ACCEPTED_TWICE.into(),
+            Flaw::PastTheCheck => PAST_THE_CHECK.into(),
+            Flaw::FailedJob => {
+                format!("is acknowledged, and the reads then say that its job has failed: {tables}")
             }
-            Flaw::Broken { headline: words, .. } | Flaw::Degraded { sentence: words, .. } => (checker, words.clone()),
-            Flaw::Stuck(what) => ("recovery", format!("leaves the system stuck: {what}")),
-            // A hold that loses a job has outlasted a timeout, and has raced with nothing.
-            Flaw::NotOnce(NEVER_FINISHED) if checker == "serializability" => ("atomicity", NEVER_FINISHED.into()),
-            Flaw::NotOnce(words) => (checker, (*words).into()),
-            Flaw::AcceptedTwice => (checker, ACCEPTED_TWICE.into()),
-            Flaw::PastTheCheck => (checker, PAST_THE_CHECK.into()),
-            Flaw::FailedJob => ("failed-job", format!("is acknowledged, and the reads then say that its job has failed: {tables}")),
-            Flaw::GapInTheQueue => ("queue-gap", QUEUE_GAP.into()),
+            Flaw::GapInTheQueue => QUEUE_GAP.into(),
             Flaw::OnlyIfRepeated => {
-                ("repeated-callback", format!("takes effect twice, although its sender was not seen to repeat a call: {tables}"))
+                format!("takes effect twice, although its sender was not seen to repeat a call: {tables}")
             }
-            Flaw::OnlyStored if damage.changes.iter().all(|it| it.call().is_some()) => {
+            Flaw::OnlyStored if damage.changes.iter().all(|change| change.call().is_some()) => {
                 let calls = tables.replace(CALLS, "");
-                ("hidden-damage", format!("makes a call too often or too seldom, which fails only if `promises` names it: {calls}"))
+                format!(
+                    "makes a call too often or too seldom, which fails only if `promises` names it: {calls}"
+                )
             }
-            Flaw::OnlyStored => (
-                "hidden-damage",
-                format!("leaves rows that differ, which no read of the flow shows: {tables}"),
-            ),
-            Flaw::RepairedByRetry => {
-                ("passing-damage", format!("is half done until it is sent again: {tables}"))
+            Flaw::OnlyStored => format!("leaves rows that differ, which no read of the flow shows: {tables}"),
+            Flaw::RepairedByRetry => format!("is half done until it is sent again: {tables}"),
+            Flaw::RepairedInTime => format!("leaves a difference that a restart and a day remove: {tables}"),
+            Flaw::Volatile => format!("is gone, as it is after an orderly restart: {tables}"),
+            Flaw::UnsyncedCommit => UNSYNCED_COMMIT.into(),
+            Flaw::BestEffort => format!("shows that a call to an external machine has failed: {tables}"),
+            Flaw::Stale(read) => format!("is acknowledged, and `{read}` does not show it yet"),
+            Flaw::Gap => format!("has used up a number or a code although it has failed: {tables}"),
+            Flaw::BothAccepted => "succeeds twice, although one after the other the second is refused".into(),
+            Flaw::OfItsWorkers => {
+                format!("leaves values that depend on which worker process serves it: {tables}")
             }
-            Flaw::RepairedInTime => {
-                ("passing-damage", format!("leaves a difference that a restart and a day remove: {tables}"))
-            }
-            Flaw::Volatile => {
-                ("volatile-data", format!("is gone, as it is after an orderly restart: {tables}"))
-            }
-            Flaw::UnsyncedCommit => (
-                "unsynced-commit",
-                "is undone, since SQLite does not sync the removal of its journal. `PRAGMA synchronous = EXTRA` keeps it"
-                    .into(),
-            ),
-            Flaw::BestEffort => {
-                ("best-effort", format!("shows that a call to an external machine has failed: {tables}"))
-            }
-            Flaw::Stale(read) => {
-                ("stale-read", format!("is acknowledged, and `{read}` does not show it yet"))
-            }
-            Flaw::Gap => {
-                ("skipped-number", format!("has used up a number or a code although it has failed: {tables}"))
-            }
-            Flaw::BothAccepted => {
-                ("both-accepted", "succeeds twice, although one after the other the second is refused".into())
-            }
-            Flaw::ServerError(words) => ("server-error", format!("ends in an error: {}", clip(words, 3 * WIDTH))),
+            Flaw::ServerError(words) => format!("ends in an error: {}", clip(words, 3 * WIDTH)),
         }
     }
 }
@@ -249,7 +252,7 @@ impl Wording<'_> {
         let tables =
             Vec::from_iter(BTreeSet::from_iter(damage.changes.iter().map(|it| it.location.to_string())));
         let tables = clip(&tables.join(", "), 2 * WIDTH);
-        let (checker, gist) = alarm.words(checker(self.kind), &tables);
+        let (checker, gist) = (alarm.checker(checker(self.kind)), alarm.predicate(&tables));
         let gist = (self.hide)(&format!("`{}` {}", self.name(step), unmasked(&gist)));
         let mut sentence = format!("after {cause}, {gist}");
         let changes = self.by_weight(&damage.changes, seen);
@@ -259,6 +262,7 @@ impl Wording<'_> {
                 | Flaw::RepairedByRetry
                 | Flaw::RepairedInTime
                 | Flaw::Gap
+                | Flaw::OfItsWorkers
                 | Flaw::FailedJob
                 | Flaw::OnlyIfRepeated
         ) {
@@ -349,6 +353,7 @@ impl Wording<'_> {
             | Flaw::OnlyIfRepeated
             | Flaw::BestEffort
             | Flaw::BothAccepted
+            | Flaw::OfItsWorkers
             | Flaw::ServerError(_)
             | Flaw::Stale(_) => (Some(action), None),
             // Whoever reads and then writes a column loses its updates to every other writer.

@@ -35,11 +35,24 @@ fn is_named_after(frame: &Frame, table: &str) -> bool {
     letters(&format!("{name} {}", frame.function)).contains(letters(table).trim_end_matches('s'))
 }
 
-/// Whether it is named like the function of a driver that it wraps, or is a hook that calls the one it overrides.
+/// Whether it is named like the function of a driver that it wraps, or calls one of its own name, as a hook calls the one
+/// that it overrides.
 fn only_passes_it_on(frame: &Frame) -> bool {
     let name = frame.function.rsplit(['.', ':']).next().unwrap_or_default().to_lowercase();
-    ["exec", "execute", "query", "queryrow"].contains(&name.trim_end_matches("context"))
-        || frame.text.contains(&format!("super().{name}("))
+    let line = frame.text.to_lowercase();
+    let calls_its_namesake = [")", "super", "parent", "model"]
+        .iter()
+        .any(|base| [".", "::"].iter().any(|separator| line.contains(&format!("{base}{separator}{name}("))));
+    ["exec", "execute", "query", "queryrow"].contains(&name.trim_end_matches("context")) || calls_its_namesake
+}
+
+/// The frames by which `another` step sends the same write. Those in a function that also sends one of the `other`
+/// deciding statements are left out: the defect may well be there.
+fn shared_helpers(another: Stack, other: &[Stack]) -> Stack {
+    let decides = |frame: &Frame| {
+        other.iter().flatten().any(|(own, _)| (&own.file, &own.function) == (&frame.file, &frame.function))
+    };
+    another.into_iter().filter(|(frame, _)| !decides(frame)).collect()
 }
 
 async fn take<L: Lab>(
@@ -234,6 +247,35 @@ impl Wording<'_> {
         all.into_iter().take(MOST_SIBLINGS).collect()
     }
 
+    /// The steps that can be sent now, and have another handler than this one.
+    fn other_steps(&self, step: usize) -> impl Iterator<Item = usize> {
+        let rehearsal = &self.setting.rehearsal;
+        let is_given =
+            |name: &usize| rehearsal.profiles[..self.setting.step].iter().any(|it| it.gives.contains(name));
+        // Steps that send much the same to one route have one handler.
+        let request =
+            |it: usize| (&rehearsal.profiles[it].method, rehearsal.profiles[it].path.split('?').next());
+        let tables =
+            |it: usize| BTreeSet::from_iter(rehearsal.data_changes(&rehearsal.profiles[it]).map(|it| &it.0));
+        let is_alike = move |it: usize| {
+            rehearsal.action_name(it) == rehearsal.action_name(step)
+                || request(it) == request(step) && tables(it) == tables(step)
+        };
+        (0..rehearsal.profiles.len()).filter(move |other| {
+            let profile = &rehearsal.profiles[*other];
+            !is_alike(*other) && profile.failure.is_none() && profile.needs.iter().all(is_given)
+        })
+    }
+
+    /// Another step that sends the same statement, with its event.
+    fn namesake(&self, step: usize, like: &Event) -> Option<(Scene, &Event)> {
+        self.other_steps(step).find_map(|other| {
+            let mut events = self.setting.rehearsal.profiles[other].own.iter();
+            let event = events.find(|event| (event.actor, event.shape()) == (like.actor, like.shape()))?;
+            Some((Scene::reference(&[other.into()], Depth::Stored), event))
+        })
+    }
+
     /// Other steps that can be sent now, if possible with a statement unlike any of the scene. One may be refused before that.
     fn strangers(
         &self,
@@ -242,8 +284,6 @@ impl Wording<'_> {
         writes: bool,
     ) -> Vec<(Scene, &Event)> {
         let rehearsal = &self.setting.rehearsal;
-        let is_given =
-            |name: &usize| rehearsal.profiles[..self.setting.step].iter().any(|it| it.gives.contains(name));
         let is_new = |it: &Event| seen.events.iter().all(|own| own.shape() != it.shape());
         let fits = |it: &&Event| match it.act {
             _ if it.actor != like.actor || it.peer != like.peer && it.file().is_none() => false,
@@ -251,23 +291,10 @@ impl Wording<'_> {
             Act::Send => it.statement.does_work && (writes || is_new(it)),
             act => writes && act == like.act && it.file().is_some() == like.file().is_some(),
         };
-        // Steps that send much the same to one route have one handler.
-        let request =
-            |it: usize| (&rehearsal.profiles[it].method, rehearsal.profiles[it].path.split('?').next());
-        let tables =
-            |it: usize| BTreeSet::from_iter(rehearsal.data_changes(&rehearsal.profiles[it]).map(|it| &it.0));
-        let is_alike = |it: usize| {
-            rehearsal.action_name(it) == rehearsal.action_name(step)
-                || request(it) == request(step) && tables(it) == tables(step)
-        };
-        let others = (0..rehearsal.profiles.len()).filter(|it| !is_alike(*it));
-        let sendable = others.filter(|it| {
-            rehearsal.profiles[*it].failure.is_none() && rehearsal.profiles[*it].needs.iter().all(is_given)
-        });
         // A layer over the database has one function for each verb.
         let unlikeness =
             |it: &Event| (!is_new(it), it.shape().split(' ').next() != like.shape().split(' ').next());
-        let mut all = Vec::from_iter(sendable.filter_map(|it| {
+        let mut all = Vec::from_iter(self.other_steps(step).filter_map(|it| {
             Some((it, rehearsal.profiles[it].own.iter().filter(fits).min_by_key(|it| unlikeness(it))?))
         }));
         all.sort_by_key(|(it, event)| {
@@ -355,6 +382,13 @@ impl Wording<'_> {
                 }
             }
         }
+        let (write, others) = (&seen.events[wanted[0].1], &stacks[1..wanted.len()]);
+        if write.act == Act::Send
+            && others.iter().any(|stack| !stack.is_empty())
+            && let Some((scene, event)) = self.namesake(step, write)
+        {
+            stranger.extend(shared_helpers(take(player, &scene, (0, event), provokes).await, others));
+        }
         let source = |(index, (role, _)): (usize, &Wanted)| {
             let siblings =
                 Vec::from_iter(stacks.iter().enumerate().filter(|it| it.0 != index).map(|it| it.1));
@@ -410,6 +444,29 @@ mod tests {
         );
         let own = "lib/db:1:run lib/table:7:update lib/table:9:save app/views:9:post";
         assert_eq!(line(own, sibling, "").unwrap(), "app/views:9 in post");
+    }
+
+    #[test]
+    fn a_method_that_other_routes_save_through_is_the_line_only_if_it_also_reads() {
+        let (write, another) = (stack("m:9:store a:21:toggle"), stack("m:9:store a:40:edit"));
+        let line = |read: &str| {
+            let read = stack(read);
+            let shared = shared_helpers(another.clone(), std::slice::from_ref(&read));
+            choose(&write, (&[&read], &shared), Some("tasks"))[0].to_string()
+        };
+        assert_eq!(line("a:20:toggle"), "a:21 in toggle");
+        assert_eq!(line("m:7:store a:21:toggle"), "m:9 in store");
+    }
+
+    #[test]
+    fn a_hook_that_calls_the_method_which_it_overrides_is_not_the_line() {
+        let calls =
+            ["super().save()", "super(Task, self).save()", "super.save(x);", "parent::save($options);"];
+        for text in calls.into_iter().chain(["models.Model.save(self)"]) {
+            let mut own = stack("m:9:Task.save a:21:toggle");
+            own[0].0.text = text.into();
+            assert_eq!(choose(&own, (&[], &Stack::new()), Some("tasks"))[0].to_string(), "a:21 in toggle");
+        }
     }
 
     #[test]

@@ -1,4 +1,4 @@
-//! What the judge may find wrong with a scene, and which of that fails. Plain data.
+//! What the judge may find wrong with a scene. Plain data.
 
 use super::Damage;
 use crate::scene::Scene;
@@ -40,13 +40,13 @@ pub(crate) enum Flaw {
         headline: String,
         fix: &'static str,
     },
-    // The others are warnings.
     /// It serves worse for a while. Those with the same checker and subject are one.
     Degraded {
         checker: &'static str,
         subject: String,
         sentence: String,
     },
+    // The others only warn, each by a rule of `leniency`.
     /// The reads say that a job has failed.
     FailedJob,
     /// A job is lost before its worker has noted that it has taken it.
@@ -68,22 +68,8 @@ pub(crate) enum Flaw {
     Volatile,
     /// One after the other, the second would have been refused.
     BothAccepted,
+    /// The worker processes that have served a race leave the same one after the other.
+    OfItsWorkers,
     /// The words of the reply, and of the store.
     ServerError(String),
-}
-
-impl Flaw {
-    pub(crate) fn fails(&self) -> bool {
-        matches!(
-            self,
-            Flaw::Lasting
-                | Flaw::Lost
-                | Flaw::NotYetThere
-                | Flaw::Stuck(_)
-                | Flaw::NotOnce(_)
-                | Flaw::AcceptedTwice
-                | Flaw::PastTheCheck
-                | Flaw::Broken { .. }
-        )
-    }
 }

@@ -1,15 +1,23 @@
 //! A balance may look like a time, and a long amount like a token. Such values are data if the step makes the same ones
-//! with other randomness, and again a day later. They are then compared in every digit.
+//! with other randomness, and again a day later. They are then compared in every digit. A time that each request
+//! extends is data too, although it may count from the present.
 
 use super::{Asked, Judge};
-use crate::scene::{Depth, Scene, Variation};
-use crate::state::{Location, Masks, Nominee, Source};
+use crate::scene::{Depth, Request, Scene, Variation};
+use crate::state::{Deadline, Location, Masks, Nominee, Shape, Source};
 use std::collections::BTreeSet;
 use std::slice;
 
+/// See the fields of [`Masks`].
+#[derive(Default)]
+pub(super) struct Lookalikes {
+    pub(super) exact: BTreeSet<Nominee>,
+    pub(super) deadlines: BTreeSet<Deadline>,
+}
+
 impl Judge<'_> {
     /// Those in the stores. `masks` are for the state before the step.
-    pub(super) fn stored_lookalikes(&self, masks: &Masks) -> Asked<BTreeSet<Nominee>> {
+    pub(super) fn stored_lookalikes(&self, masks: &Masks) -> Asked<Lookalikes> {
         let rehearsal = self.rehearsal();
         // What every request changes may be one column of a table that also holds data.
         let incidental = Vec::from_iter(rehearsal.caches.iter().chain(rehearsal.sessions()));
@@ -22,14 +30,17 @@ impl Judge<'_> {
     }
 
     /// Those in the replies too. Pages are dear, so they are asked only if the stores have any, or do not tell all.
-    pub(super) fn all_lookalikes(&self, masks: &Masks, stored: &Masks) -> Asked<BTreeSet<Nominee>> {
+    pub(super) fn all_lookalikes(&self, masks: &Masks, stored: &Masks) -> Asked<Lookalikes> {
         let is_all_stored =
             self.setting.are_stores_readable && self.rehearsal().is_all_stored(self.setting.step);
-        if stored.exact.is_empty() && is_all_stored {
-            return Ok(BTreeSet::new());
+        if stored.exact.is_empty() && stored.deadlines.is_empty() && is_all_stored {
+            return Ok(Lookalikes::default());
         }
         let shown = self.lookalikes(masks, Depth::Shown, &|location| location.source() == Source::Read)?;
-        Ok(&shown | &stored.exact)
+        Ok(Lookalikes {
+            exact: &shown.exact | &stored.exact,
+            deadlines: &shown.deadlines | &stored.deadlines,
+        })
     }
 
     fn lookalikes(
@@ -37,13 +48,56 @@ impl Judge<'_> {
         masks: &Masks,
         depth: Depth,
         counts: &dyn Fn(&Location) -> bool,
-    ) -> Asked<BTreeSet<Nominee>> {
+    ) -> Asked<Lookalikes> {
         // The experiment on caches is made after the last step.
         let has_a_step = self.setting.step < self.rehearsal().profiles.len();
         let may_not_survive_a_day = self.rehearsal().schedules.is_unknown;
         if !has_a_step || self.setting.starts_anew || may_not_survive_a_day {
-            return Ok(BTreeSet::new());
+            return Ok(Lookalikes::default());
         }
+        let mut found = Lookalikes { exact: self.exact(masks, depth, counts)?, ..Lookalikes::default() };
+        let rival = self.memory.rival.clone().filter(|rival| rival.step != self.setting.step);
+        for request in [self.setting.own()].into_iter().chain(rival) {
+            let once = self.reference(slice::from_ref(&request), depth)?;
+            for nominee in
+                masks.nominees(&once.state).into_keys().filter(|nominee| !found.exact.contains(nominee))
+            {
+                if let (location, column, Shape::Time) = nominee
+                    && counts(&location)
+                    && let deadline = (location, column)
+                    && self.is_extended(masks, &deadline, &request, depth)?
+                {
+                    found.deadlines.insert(deadline);
+                }
+            }
+        }
+        Ok(found)
+    }
+
+    /// Whether a second and a third request move a time by the same amount. One with a random part moves by another.
+    fn is_extended(
+        &self,
+        masks: &Masks,
+        deadline: &Deadline,
+        request: &Request,
+        depth: Depth,
+    ) -> Asked<bool> {
+        let after = |count| self.reference(&vec![request.clone(); count], depth);
+        let extension = |count| -> Asked<Option<(f64, f64)>> {
+            let (earlier, later) = (after(count - 1)?, after(count)?);
+            let skew_s = later.skew_s(&earlier);
+            Ok(masks.extension(deadline, [&earlier.state, &later.state], skew_s).zip(Some(skew_s)))
+        };
+        let Some((second_s, _)) = extension(2)? else { return Ok(false) };
+        Ok(extension(3)?.is_some_and(|(third_s, skew_s)| (third_s - second_s).abs() <= skew_s))
+    }
+
+    fn exact(
+        &self,
+        masks: &Masks,
+        depth: Depth,
+        counts: &dyn Fn(&Location) -> bool,
+    ) -> Asked<BTreeSet<Nominee>> {
         let own = self.setting.own();
         let mut found =
             self.steady_nominees(masks, &Scene::reference(slice::from_ref(&own), depth), counts)?;

@@ -6,7 +6,7 @@
 //!
 //! | module | what it holds |
 //! |---|---|
-//! | `alarm` | what may be wrong, and which of that fails |
+//! | `alarm`, `leniency` | what may be wrong, and the rules by which some of that only warns |
 //! | `references` | observations, and how a state differs from those of reference runs |
 //! | `lookalikes` | the values that look like times or tokens, and are data |
 //! | `divergence` | the sweep's one question: whether the stores differ |
@@ -15,6 +15,7 @@
 //! | `acceptances` | two racing requests that both succeed, where only one should |
 //! | `fresh`, `batches` | a second request with values of its own, and a request that is several |
 //! | `retry`, `repair`, `chance` | whether a retry or time repairs the damage, and whether it is only noise |
+//! | `workers` | whether the worker processes that have served a race do the same without one |
 //! | `jobs` | whether an acknowledged step is done once, whatever has happened to its jobs |
 //! | `start` | whether replicas that start at once leave what they do in turn |
 //! | `leftovers` | what is a cache, and which stored differences are worth no warning |
@@ -32,6 +33,7 @@ mod fresh;
 mod grounds;
 mod jobs;
 mod leftovers;
+mod leniency;
 mod listings;
 mod lookalikes;
 mod references;
@@ -40,10 +42,12 @@ mod replies;
 mod retry;
 mod service;
 mod start;
+mod workers;
 
 pub(crate) use alarm::{Alarm, Flaw};
 pub use divergence::Divergence;
 pub(crate) use jobs::NEVER_FINISHED;
+pub use leniency::{LENIENCIES, Leniency};
 pub(crate) use references::{Damage, Observations, Seen};
 pub(crate) use service::{MANY_COPIES, seconds};
 

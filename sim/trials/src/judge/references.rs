@@ -1,12 +1,13 @@
 //! Comparing a state with those of reference runs, and learning on the way what is noise.
 
+use super::lookalikes::Lookalikes;
 use super::{Asked, Judge, Stop};
 use crate::observation::Observation;
 use crate::scene::{Depth, Order, Request, Scene, Variation};
 use crate::state::{Change, Location, Masks, Table};
 use seedstorm_protocols::pattern::has_digit;
 use std::cell::RefCell;
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Deref;
 use std::rc::Rc;
 
@@ -72,6 +73,18 @@ impl Observations {
     pub(crate) fn add(&mut self, scene: Scene, observation: Observation) {
         self.places.insert(scene.clone(), self.all.len());
         self.all.push((scene, observation));
+    }
+
+    /// The columns in which a mask for a shape has hidden how a scene with a fault differs from a reference run.
+    pub(crate) fn hidden_by_shapes(&self) -> BTreeSet<String> {
+        let (masks, differences) = (self.masks.borrow(), self.differences.borrow());
+        let comparisons = BTreeMap::from_iter(differences.keys().map(|(key, places)| (*places, key)));
+        let hidden = |(places, key): ([usize; 2], &MaskKey)| {
+            let [got, wanted] = places.map(|place| &self.all[place]);
+            let masks = masks.get(key).filter(|_| !got.0.is_a_reference() && wanted.0.is_a_reference())?;
+            Some(masks.hidden_by_shapes([&got.1.state, &wanted.1.state]))
+        };
+        comparisons.into_iter().filter_map(hidden).flatten().collect()
     }
 
     pub(crate) fn of(&self, scene: &Scene) -> Option<Seen<'_>> {
@@ -155,13 +168,12 @@ impl<'a> Judge<'a> {
                 masks.are_replies_ordered = *are_replies_ordered;
                 masks.note_sent(sent);
                 masks.ignore(&self.setting.ignore);
-                masks.exact = match reads {
+                Lookalikes { exact: masks.exact, deadlines: masks.deadlines } = match reads {
                     None => self.stored_lookalikes(&masks)?,
-                    Some(_) => self.all_lookalikes(
-                        &masks,
-                        &*self
-                            .masks_after(MaskKey { sources: Vec::new(), ..self.mask_key(Depth::Stored) })?,
-                    )?,
+                    Some(_) => {
+                        let stored = MaskKey { sources: Vec::new(), ..self.mask_key(Depth::Stored) };
+                        self.all_lookalikes(&masks, &*self.masks_after(stored)?)?
+                    }
                 };
             }
         }
@@ -178,7 +190,12 @@ impl<'a> Judge<'a> {
         let masks = self.masks(depth)?;
         let mut known = self.observations.differences.borrow_mut();
         let entry = known.entry((self.mask_key(depth), [got.0, wanted.0]));
-        Ok(entry.or_insert_with(|| masks.difference(&got.state, &wanted.state)).clone())
+        let compare = || {
+            let mut changes = masks.difference(&got.state, &wanted.state);
+            masks.add_wrong_deadlines(&mut changes, [&got.state, &wanted.state], got.skew_s(&wanted));
+            changes
+        };
+        Ok(entry.or_insert_with(compare).clone())
     }
 
     pub(super) fn difference(&self, got: Seen<'_>, wanted: Seen<'_>, depth: Depth) -> Asked<Vec<Change>> {

@@ -54,6 +54,8 @@ impl Judge<'_> {
         }
         if alarm.damage.changes.is_empty() {
             return Ok(None);
+        } else if self.memory.role != Role::Scout && self.is_due_to_its_workers(&alarm)? {
+            return Ok(Some(Alarm { flaw: Flaw::OfItsWorkers, ..alarm }));
         }
         let stored =
             self.nearest(seen, (std::slice::from_ref(&alarm.damage.order), Depth::Shown), &is_stored)?;

@@ -3,12 +3,14 @@
 //! A database is left out. Its timeouts are the server's own, and that never gets a statement which is held.
 
 use super::{Kind, OF_SERVICE, PlannedScene, again, once};
+use crate::jobs::is_a_worker;
 use crate::judge::{Alarm, Asked, Judge, seconds};
 use crate::observation::Observation;
 use crate::player::{AFTERMATH, AN_HOUR};
+use crate::rehearsal::Rehearsal;
 use crate::scene::{Fault, InjectionPoint, Scene, Strain};
 use crate::spec::TrialSpec;
-use seedstorm_protocols::trace::{Act, Event, Peer};
+use seedstorm_protocols::trace::{Act, Cause, Event, Peer};
 use std::collections::BTreeSet;
 
 /// Two layers that each try three times make nine.
@@ -73,10 +75,12 @@ fn judge(judge: &mut Judge<'_>, scene: &Scene) -> Asked<Vec<Alarm>> {
     let (answer, attempts) = (&seen.service.copies[0], &seen.service.attempts);
     let state = if scene.fault() == Some(Fault::Absence) { "is away" } else { "does not answer" };
     let (before, after) = attempts.split_at(attempts.partition_point(|it| *it <= answer.at_ns));
+    let is_of_the_request = !is_a_store && !is_called_by_a_job(judge.rehearsal(), &seen);
     let goes_on = !answer.is_success
+        && !has_stored_its_work(judge.rehearsal(), &seen)
         && after.last().is_some_and(|it| it - answer.at_ns > AFTERMATH.as_nanos() as u64 / 2);
     let (checker, words) = match () {
-        () if !is_a_store && goes_on && (answer.has_timed_out || after.len() >= MANY_ATTEMPTS) => {
+        () if is_of_the_request && goes_on && (answer.has_timed_out || after.len() >= MANY_ATTEMPTS) => {
             let [before, after] = [before.len(), after.len()];
             let end = if answer.has_timed_out { "its client has gone" } else { "it has failed" };
             (
@@ -87,7 +91,7 @@ fn judge(judge: &mut Judge<'_>, scene: &Scene) -> Asked<Vec<Alarm>> {
                 ),
             )
         }
-        () if !is_a_store && before.len() >= MANY_ATTEMPTS => {
+        () if is_of_the_request && before.len() >= MANY_ATTEMPTS => {
             ("too-many-retries", format!("calls it {} times for one request", before.len()))
         }
         () if answer.has_timed_out => {
@@ -110,6 +114,22 @@ fn judge(judge: &mut Judge<'_>, scene: &Scene) -> Asked<Vec<Alarm>> {
         Some(checker).filter(|it| (*it == "no-timeout" || are_its_own) && calm.answers[0].is_served());
     let sentence = format!("while `{server}` {state}, `{name}` {words}");
     Ok(Vec::from_iter(checker.map(|checker| Alarm::degraded(scene, checker, server, sentence))))
+}
+
+/// A job rightly goes on trying, also while its user waits for the result.
+fn is_called_by_a_job(rehearsal: &Rehearsal, seen: &Observation) -> bool {
+    seen.caught.map(|place| &seen.events[place]).is_some_and(|call| {
+        matches!(call.cause, Cause::Delivery(_)) || is_a_worker(call.actor, &seen.events, &rehearsal.fronts)
+    })
+}
+
+/// Whether a request has committed something although it has failed. Further calls are then taken for those of a job that
+/// completes it, as from an outbox.
+fn has_stored_its_work(rehearsal: &Rehearsal, seen: &Observation) -> bool {
+    seen.events.iter().filter(|event| !event.is_external && rehearsal.is_foreground(event)).any(|event| {
+        rehearsal.is_in_a_journal(event)
+            || event.statement.commits && rehearsal.protocol_of(&event.peer).is_some()
+    })
 }
 
 /// For the scene in which `server` has left the calls of several requests unanswered.

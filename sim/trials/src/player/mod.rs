@@ -234,6 +234,7 @@ impl<'a, L: Lab> Player<'a, L> {
 
     /// Sends a request, and then loads the page that it redirects to. Only that page says whether it has worked.
     async fn submit(&self, request: &Request, mut walk: Walk) -> Sent {
+        self.lab.favour_workers(&request.workers, QUIET);
         let mut answer = ask(self.lab, request, &mut walk).await;
         if answer.status.is_some_and(|status| status / 100 == 3) {
             let page = match self.loads_pages {

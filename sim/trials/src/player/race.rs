@@ -23,6 +23,7 @@ impl<L: Lab> Player<'_, L> {
         scene: &Scene,
         seen: &mut Observation,
     ) -> [Sent; 2] {
+        self.lab.take_workers();
         let has_ended = Cell::new(false);
         let held = async {
             let sent = self.submit(first, self.sender_of(first).walk).await;
@@ -37,6 +38,7 @@ impl<L: Lab> Player<'_, L> {
         let is_in_step = scene.kind == SceneKind::Race(Meeting::InStep);
         let conduct = OptionFuture::from(is_in_step.then(|| self.keep_calls_in_step(Duration::ZERO)));
         let (_, sent) = join(conduct, join(held, rival)).await;
+        seen.workers = self.lab.take_workers();
         sent.into()
     }
 

@@ -21,11 +21,11 @@ mod tests;
 pub(crate) use change::{Change, is_empty_value};
 pub(crate) use counters::split as split_number;
 pub(crate) use location::{CALLS, Location, Source, Table};
-pub(crate) use masks::{Masks, Nominee, REPEATED, column_name, touches};
+pub(crate) use masks::{Deadline, Masks, Nominee, REPEATED, column_name, touches};
 pub(crate) use rows::{Cells, Row, cells_of, count_results, count_rows, of_body};
 use serde::{Deserialize, Deserializer, Serialize, Serializer};
 use serde_json::{Value, json};
-pub(crate) use shapes::{another, has_date};
+pub(crate) use shapes::{Shape, another, has_date};
 use std::collections::{BTreeMap, BTreeSet};
 
 const UNREADABLE: &str = "(unreadable)";

@@ -98,7 +98,7 @@ pub(super) fn is_a_date(value: &str) -> bool {
 }
 
 /// The seconds since 1970 of a number near the run, or of a time in RFC 3339 or SQL without its zone.
-fn as_a_time(text: &str, now_s: f64) -> Option<f64> {
+pub(super) fn as_a_time(text: &str, now_s: f64) -> Option<f64> {
     let is_near = |seconds: &f64| NEAR_DAYS.contains(&((seconds - now_s) / DAY_S));
     let counted = text
         .parse::<f64>()

@@ -131,7 +131,7 @@ impl Evidence {
         let masks =
             self.masks.iter().filter(|_| quotes).cloned().reduce(|all, next| format!("{all}; {next}"));
         let masks = masks.map(|all| {
-            format!("Beside times and new ids, these differ between reference runs and were masked: {all}.")
+            format!("Differences in these were masked as times, tokens or other noise: {all}.")
         });
         count.into_iter().chain(aims).chain(masks).collect()
     }

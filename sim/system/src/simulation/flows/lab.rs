@@ -13,11 +13,12 @@ use rt::net::TcpStream;
 use rt::sim::net::SocketState;
 use rt::time::{sleep, timeout};
 use seedstorm::guest::census::{self, Resource};
+use seedstorm::guest::workers;
 use seedstorm::plan::WorldKnobs;
 use seedstorm::stage::Memo;
 use seedstorm_protocols::trace::{Event, Trace};
 use seedstorm_trials::{
-    Asset, Call, Dumped, Fault, InjectionPoint, Lab, Request, Sample, Stack, Stocks, StoreLocations,
+    Asset, Call, Dumped, Fault, InjectionPoint, Lab, Request, Sample, Stack, Stocks, StoreLocations, Worker,
     fingerprint,
 };
 use seedstorm_workloads::flows::{Reply, Step, Walk};
@@ -232,6 +233,18 @@ impl Lab for SimulatedLab<'_> {
     fn make_locks_fair(&self, machine: usize, since_ns: u64, time: Duration) {
         let (machine, now_ns) = (self.context.machine(machine), self.now_ns());
         seedstorm::guest::tap::make_locks_fair(machine, since_ns..now_ns, now_ns + time.as_nanos() as u64);
+    }
+
+    fn take_workers(&self) -> [Vec<Worker>; 2] {
+        let own = self.own_machines(false);
+        let index = |id| own.iter().copied().find(|index| self.context.machine(*index) == id);
+        workers::take()
+            .map(|all| all.into_iter().filter_map(|(id, process)| Some((index(id)?, process))).collect())
+    }
+
+    fn favour_workers(&self, favoured: &[Worker], time: Duration) {
+        let favoured = favoured.iter().map(|(index, process)| (self.context.machine(*index), *process));
+        workers::favour(favoured.collect(), self.now_ns() + time.as_nanos() as u64);
     }
 
     fn attempts(&self) -> Vec<u64> {

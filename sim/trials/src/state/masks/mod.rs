@@ -1,5 +1,6 @@
 //! The difference between two states, without what two runs of the same requests disagree on.
 
+mod deadlines;
 mod order;
 mod totals;
 
@@ -8,6 +9,7 @@ use super::rows::{Row, flatten};
 use super::shapes::{Shape, is_a_date, is_a_token, shape_of, steady};
 use super::{Location, Source, State, Table, counters};
 use crate::rehearsal::Touch;
+pub(crate) use deadlines::Deadline;
 use order::ORDER;
 use seedstorm_protocols::exact_json;
 use seedstorm_protocols::pattern::MASK;
@@ -85,6 +87,8 @@ pub(crate) struct Masks {
     old_sums: Rc<Sums>,
     /// An experiment has shown that these are data, whatever they look like.
     pub(crate) exact: BTreeSet<Nominee>,
+    /// An experiment has shown that each request extends these.
+    pub(crate) deadlines: BTreeSet<Deadline>,
     /// Each with whether all reference runs have agreed with it.
     totals: BTreeMap<Total, bool>,
     columns: BTreeMap<Location, BTreeMap<String, Mask>>,
@@ -405,6 +409,30 @@ impl Masks {
     pub(crate) fn names(&self) -> impl Iterator<Item = String> {
         let tables = self.columns.iter().filter(|(location, _)| location.source() != Source::Files);
         tables.flat_map(|(location, columns)| columns.keys().map(move |column| column_name(location, column)))
+    }
+
+    /// The columns in which two states differ, and only the shapes of the values have hidden that.
+    pub(crate) fn hidden_by_shapes(&self, states: [&State; 2]) -> BTreeSet<String> {
+        let mut columns = BTreeMap::<_, [Vec<String>; 2]>::new();
+        for table in states[0].tables().filter(|table| table.source() != Source::Files) {
+            for (side, rows) in surplus(states.map(|state| state.rows(table))).into_iter().enumerate() {
+                for (list, row) in rows.into_iter().flat_map(|row| flatten(row)) {
+                    for (column, value) in row {
+                        columns.entry((Location::new(table, list.clone()), column)).or_default()[side]
+                            .push(value);
+                    }
+                }
+            }
+        }
+        let is_hidden = |(location, column): &(Location, String), values: [Vec<String>; 2]| {
+            let values = surplus(values);
+            let masked = |value: &String| self.masked(location, Row::from([(column.clone(), value.clone())]));
+            !values[0].is_empty()
+                && !self.is_ignored(location, column)
+                && surplus(values.each_ref().map(|side| side.iter().map(masked))).iter().all(Vec::is_empty)
+        };
+        let hidden = columns.into_iter().filter_map(|(key, values)| is_hidden(&key, values).then_some(key));
+        hidden.map(|(location, column)| column_name(&location, &column)).collect()
     }
 
     /// The columns that it takes for noise, each with whether that holds for empty and old values too.

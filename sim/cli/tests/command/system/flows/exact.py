@@ -12,6 +12,7 @@ from datetime import datetime, timedelta
 from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
 
 IS_FIXED = sys.argv[1] == "fixed"
+RENT = timedelta(minutes=10)
 SCHEMA = """
 CREATE TABLE IF NOT EXISTS cell (name PRIMARY KEY, value);
 CREATE TABLE IF NOT EXISTS item (id INTEGER PRIMARY KEY, kind, value);
@@ -27,7 +28,11 @@ UPDATES = {
     "parked": lambda old: (datetime.fromisoformat(old or "2022-12-24T08:01:00") + timedelta(minutes=5)).isoformat(),
     "queue": lambda old: json.dumps([*(queue := json.loads(old or '["a", "b", "c"]'))[1:], queue[0]]),
     "cart": lambda old: base64.b64encode(base64.b64decode(old or "") + b"Lamp, 12 Euro; Desk").decode(),
-    # These three are noise, whoever writes last.
+    "meter": lambda old: max(old or 0, int(time.time())) + 300,
+    "rented": lambda old: (max(datetime.fromisoformat(old or "2000-01-01"), datetime.now()) + RENT).isoformat(" "),
+    # These are noise, whoever writes last.
+    "lease": lambda _: time.time() + 600 + secrets.randbelow(900),
+    "idle": lambda _: time.time() + 900,
     "expiry": lambda _: int(time.time()) // 60 * 60 + 86_400,
     "etag": lambda _: f"{random.getrandbits(128):032x}",
     "card": lambda _: str(random.randrange(10**15, 10**16)),

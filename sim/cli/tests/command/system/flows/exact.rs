@@ -40,7 +40,7 @@ fn assert_only_the_bug_fails(technique: &str, steps: &[&str], words: &str) {
 
 #[test]
 fn a_lost_update_fails_although_its_value_looks_like_a_time_or_a_token() {
-    for name in ["cents", "wei", "parked", "cart"] {
+    for name in ["cents", "wei", "parked", "cart", "meter", "rented"] {
         let steps = [format!("POST /update/{name}"), format!("GET /cell/{name}")];
         assert_only_the_bug_fails("races", &steps.each_ref().map(String::as_str), "cell.value");
     }
@@ -48,13 +48,23 @@ fn a_lost_update_fails_although_its_value_looks_like_a_time_or_a_token() {
 
 #[test]
 fn a_time_that_is_cut_to_its_minute_and_a_token_that_is_drawn_in_memory_stay_noise() {
-    for name in ["expiry", "etag", "card"] {
+    for name in ["expiry", "lease", "idle", "etag", "card"] {
         let steps = [format!("POST /update/{name}"), format!("GET /cell/{name}")];
         for technique in ["races", "interruptions"] {
             let screen = run(technique, "broken", &steps.each_ref().map(String::as_str), 0);
             assert!(!screen.contains("-damage"), "{name}: {screen}");
         }
     }
+}
+
+#[test]
+fn the_report_names_each_mask_that_has_hidden_a_difference_and_each_read_that_is_left_out() {
+    let steps = ["POST /update/idle", "POST /codes id /id", "GET /item/${id}", "GET /cell/idle"];
+    let (sandbox, file) = application("races", "fixed", &steps);
+    sandbox.test(&file, 3, 0);
+    let report = sandbox.read("out/report.json");
+    assert!(report.contains("tokens or other noise: api: cell value"), "{report}");
+    assert!(report.contains("from a later step that writes: `GET /item/${id}`"), "{report}");
 }
 
 #[test]

@@ -87,6 +87,16 @@ def job():
     sql("INSERT INTO orders VALUES (1)")
 
 
+def deliver():
+    """No defect: an order is stored first, and its call is made again until that works."""
+    while True:
+        time.sleep(2)
+        with contextlib.suppress(OSError):
+            if sql("SELECT * FROM orders WHERE amount = 0"):
+                call("/price")
+                sql("UPDATE orders SET amount = 1")
+
+
 def sql(text):
     with contextlib.closing(sqlite3.connect("/data/kiosk.db", isolation_level=None, timeout=20)) as db:
         return db.execute(text).fetchall()
@@ -116,6 +126,10 @@ class Handler(BaseHTTPRequestHandler):
                 with lock(second):
                     call("/token")
                     return sql("INSERT INTO orders VALUES (1)")
+        if self.command == "POST" and BUG == "outbox":
+            sql("INSERT INTO orders VALUES (0)")
+            call("/price")
+            return sql("UPDATE orders SET amount = 1")
         if self.command == "POST":
             with connection():
                 call("/price")
@@ -151,7 +165,7 @@ def stop(*_):
 signal.signal(signal.SIGTERM, stop)
 if len(sys.argv) == 1:
     sql("CREATE TABLE IF NOT EXISTS orders (amount)")
-if BUG == "ships":
-    threading.Thread(target=ship, daemon=True).start()
+if BUG in ("ships", "outbox"):
+    threading.Thread(target=ship if BUG == "ships" else deliver, daemon=True).start()
 ThreadingHTTPServer.request_queue_size = 128
 ThreadingHTTPServer(("", 8080), Handler).serve_forever()

@@ -54,9 +54,11 @@ fn each_technique_of_service_finds_a_defect() {
 
 #[test]
 #[cfg(feature = "second-tier")]
-fn a_thread_that_delivers_a_log_makes_no_retries_of_a_request() {
-    let screen = kiosk("ships", "'lifetimes', 'more_data'").line(TEST, 0);
-    assert!(screen.contains("nothing failed") && !screen.contains("too-many-retries"), "{screen}");
+fn a_thread_that_delivers_a_log_or_an_outbox_makes_no_retries_of_a_request() {
+    for habit in ["ships", "outbox"] {
+        let screen = kiosk(habit, "'lifetimes', 'more_data'").line(TEST, 0);
+        assert!(screen.contains("nothing failed") && !screen.contains("too-many-retries"), "{screen}");
+    }
 }
 
 #[test]

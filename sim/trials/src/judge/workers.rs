@@ -1,0 +1,36 @@
+//! A race is often served by two worker processes, and its reference runs by one. What each keeps in its own memory, such
+//! as a count of its requests, then differs without any overlap.
+
+use super::{Alarm, Asked, Judge, is_shown, overlaps};
+use crate::scene::{Depth, Request};
+use crate::state::Change;
+
+impl Judge<'_> {
+    /// Whether none of the damage is left against a serial order on the workers of its race. That does not count if they
+    /// accept a request which the usual reference run refuses: one of them has then not known of the first.
+    pub(super) fn is_due_to_its_workers(&self, Alarm { scene, damage, .. }: &Alarm) -> Asked<bool> {
+        let seen = self.see(scene)?;
+        let ([first, second], false) = (&scene.requests[..], seen.workers.iter().any(Vec::is_empty)) else {
+            return Ok(false);
+        };
+        let outcomes = |order: &[Request]| -> Asked<Vec<bool>> {
+            Ok(self.reference(order, Depth::Shown)?.answers.iter().map(|answer| answer.is_success).collect())
+        };
+        let is_damaged =
+            |change: &Change| is_shown(change) && damage.changes.iter().any(|own| overlaps(own, change));
+        let requests = [first, second];
+        // Requests that are sent together may have been accepted in either order.
+        let sides: &[[usize; 2]] = if scene.point.is_some() { &[[0, 1]] } else { &[[0, 1], [1, 0]] };
+        for (side, turns) in sides.iter().flat_map(|side| [[1, 0], [0, 1]].map(|turns| (side, turns))) {
+            let usual = turns.map(|turn| requests[turn].clone());
+            let routed = turns
+                .map(|turn| Request { workers: seen.workers[side[turn]].clone(), ..requests[turn].clone() });
+            if self.nearest(seen, (&[routed.to_vec()], Depth::Shown), &is_damaged)?.changes.is_empty()
+                && outcomes(&routed)? == outcomes(&usual)?
+            {
+                return Ok(true);
+            }
+        }
+        Ok(false)
+    }
+}
