@@ -5,7 +5,7 @@ import random
 import shutil
 from pathlib import Path
 
-from draw import HERE, WORDS, Spec
+from draw import HERE, SWITCHES, WORDS, Spec
 
 # Each with the checkers that may report it.
 JOBS = {
@@ -46,7 +46,6 @@ CORNERS = {
 JANITORS = ("paused janitor", "telling janitor", "slow janitor")
 SESSIONS = ("lost session", "lost session and file")
 LONG = (*JANITORS, *SESSIONS)
-SWITCHES = "red green blue cyan pink gray gold".split()
 STARTS = ("seeded twice", "migrated twice")
 BUGS = JOBS | USERS | {plot: {checker} for plot, (checker, _) in CORNERS.items()}
 NAMED = "queue busy total orders users note once order rename paid overview sign_up log_in".split()

@@ -28,6 +28,9 @@ BUGS = {
 NAMED = """accounts settings entries notes clicks sessions audit id label balance colour made account quota amount took
     text click ticket word tip cache log file function counter log_in create add note overview history error door
     message operation outcome route log_out""".split()
+SWITCHES = "red green blue cyan pink gray gold".split()
+# They are not drawn.
+OWN_NAMES = {it: it for it in ("index", "cursor", *SWITCHES)}
 
 Spec = dict[str, Any]
 
@@ -65,12 +68,16 @@ def draw(seed: int) -> Spec:
         "encoding": choose.choice(["utf-8", "utf-8", "latin-1", "utf-16"]),
         "status_if_taken": choose.choice([409, 400, 403, 404, 410, 422, 423]),
         "reading": choose.choice(["by id", "by id", "list and detail"]),
+        "has_a_cursor": choose.random() < 0.3,
+        "counts_from_now": choose.random() < 0.5,
+        # With eight steps that write, the sweep goes by the stores.
+        "further_steps": choose.choice([0, 0, 0, 0, 2, 7]),
     }
 
 
 def step(spec: Spec, action: str, given: Spec, gives: str | None = None) -> str:
     """One step of the visit. `gives` is the field of its reply that later steps use."""
-    name, style, is_a_read = spec["names"], spec["style"], action in ("overview", "history")
+    name, style, is_a_read = spec["names"] | OWN_NAMES, spec["style"], action in ("overview", "history", "index")
     lines: Spec = {}
     query = [f"{name['ticket']}=${{held_ticket}}"] if spec["login"] == "query" and action != "log_in" else []
     if spec["login"] == "header" and action != "log_in":
@@ -101,7 +108,11 @@ def step(spec: Spec, action: str, given: Spec, gives: str | None = None) -> str:
             lines |= {"body": urlencode(fields), "headers.content-type": "application/x-www-form-urlencoded"}
     lines["path"] = path + "?" * bool(query) + "&".join(query)
     text = "[[flow.step]]\n" + "".join(f"{key} = {json.dumps(value)}\n" for key, value in lines.items())
-    if gives == "accounts":
+    if gives == "cursor":
+        in_a_page = '<span class="cursor">([^<]+)'
+        source = f"{{ pattern = '{in_a_page}' }}" if style in ("forms", "links") else f'"{place}/cursor"'
+        text += f"extract.cursor = {source}\n"
+    elif gives == "accounts":
         in_a_page = f'<li><span class="{name["id"]}">([^<]+)'
         is_a_page = style in ("forms", "links")
         source = f"{{ pattern = '{in_a_page}' }}" if is_a_page else f'"{place}/{name[gives]}/0/{name["id"]}"'
@@ -117,13 +128,18 @@ def visit(spec: Spec) -> str:
     # Only pages have another encoding, and no pattern matches in UTF-16.
     is_unreadable = spec["style"] in ("forms", "links") and spec["encoding"] == "utf-16"
     is_listed = spec["reading"] == "list and detail" and not is_unreadable
+    account = "${listed_id}" if is_listed else "${held_id}"
     steps = [
         step(spec, "overview", {}),
+        *(step(spec, switch, {}) for switch in SWITCHES[: spec["further_steps"]]),
         step(spec, "create", {"label": "lamp"}, "id"),
         step(spec, "add", {"account": "${held_id}", "amount": 30}),
         step(spec, "overview", {}, "accounts" if is_listed else None),
-        step(spec, "history", {"account": "${listed_id}" if is_listed else "${held_id}"}),
     ]
+    if spec["has_a_cursor"] and not is_unreadable:
+        steps += [step(spec, "index", {"account": account}, "cursor")]
+        account = "${cursor}"
+    steps += [step(spec, "history", {"account": account})]
     if spec["login"] != "none":
         steps.insert(0, step(spec, "log_in", {"word": "open-sesame"}, None if spec["login"] == "cookie" else "ticket"))
         steps += [step(spec, "log_out", {})] * spec["logs_out"]
@@ -158,6 +174,7 @@ def system(spec: Spec) -> str:
 
 def write(spec: Spec, directory: Path) -> None:
     shutil.copytree(HERE / "app", directory, dirs_exist_ok=True)
-    (directory / "specimen.json").write_text(json.dumps(spec, indent=1))
+    described = spec | {"names": spec["names"] | OWN_NAMES, "switches": SWITCHES}
+    (directory / "specimen.json").write_text(json.dumps(described, indent=1))
     (directory / "visit.toml").write_text(visit(spec))
     (directory / "seedstorm.toml").write_text(system(spec))

@@ -14,6 +14,7 @@ from stores import DATA, NAME, SPEC, Redis, Row, Store, opened
 
 BUG, NOISE = SPEC["bug"], SPEC["noise"]
 TICKETS: set[str] = set()
+CURSOR = "page-two-of-"
 
 
 class Refusal(Exception):
@@ -38,6 +39,8 @@ def now() -> str:
 
 def raised(balance: Any, amount: int) -> Any:
     """A balance in the specimen's kind of value. `None` is that of a new account."""
+    if SPEC["value"] == "bought time" and SPEC["counts_from_now"]:
+        return max(int(balance or 0), int(time.time())) + 10 * amount
     if SPEC["value"] == "bought time":
         return (datetime.fromisoformat(balance or "2022-12-24T08:00:00") + timedelta(seconds=amount)).isoformat()
     if SPEC["value"] == "blob":
@@ -178,18 +181,29 @@ def overview(_: Row) -> Row:
     return {**look(accounts), **named(more), **named({"cache": motto()} if "cache" in NOISE else {})}
 
 
+def index(given: Row) -> Row:
+    """The first page of a history is empty, and has the cursor of the next."""
+    return {"cursor": CURSOR + checked(given, "account", str)}
+
+
 def history(given: Row) -> Row:
-    key = checked(given, "account", str)
+    key = checked(given, "account", str).removeprefix(CURSOR)
     return named({"entries": [named(it) for it in look(lambda db: db.rows("entries", account=key))]})
 
 
-ACTIONS = {NAME[it.__name__]: it for it in (log_in, log_out, create, add, note, overview, history)}
+def switch(name: str) -> Callable[[Row], Row]:
+    return lambda _: note({NAME["text"]: name})
+
+
+READS = (overview, index, history)
+ACTIONS = {NAME[it.__name__]: it for it in (log_in, log_out, create, add, note, *READS)}
+ACTIONS |= {name: switch(name) for name in SPEC["switches"]}
 
 
 def perform(name: str, given: Row) -> Row:
     if name not in ACTIONS:
         raise Refusal(404, "there is no such action")
-    if "audit of all" in NOISE or "audit of writes" in NOISE and ACTIONS[name] not in (overview, history):
+    if "audit of all" in NOISE or "audit of writes" in NOISE and ACTIONS[name] not in READS:
         audit(name)
     if "log file" in NOISE:
         with open(f"{DATA}/{NAME['log']}", "a", encoding="utf-8") as file:

@@ -61,7 +61,7 @@ def by_its_path(request: Request) -> Reply:
     if request.parts[0] == NAME["door"]:
         return 200, "<html><p>Who are you?", {}
     status, result = request.call(request.parts[0], given)
-    is_a_read = request.parts[0] in (NAME["overview"], NAME["history"])
+    is_a_read = request.parts[0] in (NAME["overview"], NAME["index"], NAME["history"])
     if STYLE == "rest" or status == 503:
         return status, result, {}
     if status == 401:

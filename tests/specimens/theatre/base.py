@@ -1,11 +1,14 @@
 """What the programs of a specimen with several actors share: its names, Redis and HTTP."""
 
+import contextlib
 import json
+import os
+import select
 import socket
 import time
 import urllib.request
 from collections.abc import Callable
-from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
+from http.server import BaseHTTPRequestHandler, HTTPServer, ThreadingHTTPServer
 from pathlib import Path
 from typing import Any
 
@@ -58,7 +61,7 @@ def insist(work: Callable[[], object]) -> None:
             time.sleep(1)
 
 
-def serve(routes: dict[str, Handler]) -> None:
+def serve(routes: dict[str, Handler], has_a_spare_worker: bool = False) -> None:
     """A handler gets the fields of the body, and `id` and `user` from the path and a header."""
 
     class Server(BaseHTTPRequestHandler):
@@ -77,7 +80,16 @@ def serve(routes: dict[str, Handler]) -> None:
 
         do_GET = do_POST
 
-    ThreadingHTTPServer(("0.0.0.0", 8080), Server).serve_forever()
+    if not has_a_spare_worker:
+        ThreadingHTTPServer(("0.0.0.0", 8080), Server).serve_forever()
+    # Each process takes one request at a time. The spare one is slower, so it gets only those that find the other busy.
+    server = HTTPServer(("0.0.0.0", 8080), Server)
+    server.socket.setblocking(False)
+    delay = 0.05 if os.fork() == 0 else 0
+    while select.select([server], [], []):
+        time.sleep(delay)
+        with contextlib.suppress(BlockingIOError):
+            server.process_request(*server.get_request())
 
 
 def amount(body: Body) -> int:

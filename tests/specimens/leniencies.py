@@ -1,0 +1,70 @@
+"""The specimen of each rule by which the judge only warns, and those of three kinds of trial that no other has."""
+
+import json
+import shutil
+from pathlib import Path
+
+from actors import REDIS
+from draw import HERE, Spec
+
+# Each with the checker that reports it, and the one technique that it needs.
+PLOTS = {
+    "unread rows": ("hidden-damage", "races"),
+    "retry repairs": ("passing-damage", "interruptions"),
+    "time repairs": ("passing-damage", "races"),
+    "both accepted": ("both-accepted", "races"),
+    "other worker": ("worker-state", "races"),
+    "skipped number": ("skipped-number", "interruptions"),
+    "server error": ("server-error", "races"),
+    "stale read": ("stale-read", "durability"),
+    "failed call": ("best-effort", "interruptions"),
+    "unsynced commit": ("unsynced-commit", "durability"),
+    "volatile data": ("volatile-data", "durability"),
+    "failed job": ("failed-job", "interruptions"),
+    "queue gap": ("queue-gap", "interruptions"),
+    "single callback": ("repeated-callback", "races"),
+    "more data": ("n-plus-one", "more_data"),
+    "lag": ("lost-write", "durability"),
+    "edge value": ("no-stop", "edge_values"),
+}
+FAILURES = ("lag", "edge value")
+TECHNIQUES = ["races", "interruptions", "durability", "edge_values", "pools", "lifetimes", "more_data"]
+VISIT = """[[flow]]
+[[flow.step]]
+path = "/order"
+body = '{"item": "lamp"}'
+[[flow.step]]
+path = "/overview"
+"""
+
+
+def draw(seed: int) -> Spec:
+    """Each pair of seeds has the next plot: the even one without its flaw, and the odd one with it."""
+    plot = list(PLOTS)[seed // 2 % len(PLOTS)]
+    return {"plot": plot, "bug": plot if seed % 2 else None, "names": {}}
+
+
+def system(plot: str) -> str:
+    def machine(name: str, command: str, more: str) -> str:
+        return f'[[machine]]\nname = "{name}"\ncommand = "exec {command}"\n{more}\n'
+
+    def program(name: str, more: str) -> str:
+        return machine(name, f"/usr/bin/python3 -S -B lenient.py {name}", f'after = ["db"]\n{more}')
+
+    text = f"faults.without = {[it for it in TECHNIQUES if it != PLOTS[plot][1]]}\n"
+    text += machine("db", f"{REDIS} --repl-diskless-sync-delay 0", "ready.tcp = 6379")
+    if plot in ("stale read", "lag"):
+        text += machine("replica", f"{REDIS} --replicaof db 6379", 'after = ["db"]\nready.log = "sync: Finished"')
+    text += program("api", "ready.tcp = 8080")
+    if plot in ("failed job", "queue gap"):
+        text += program("worker", 'ready.log = "started"')
+    if plot in ("failed call", "single callback"):
+        text += program("provider", "external = true\nready.tcp = 8080")
+    return text + '[workload]\nkind = "flows"\nprotocol = "http"\nmachines = "api"\nport = 8080\nscenario = "visit.toml"\n'
+
+
+def write(spec: Spec, directory: Path) -> None:
+    shutil.copytree(HERE / "theatre", directory, dirs_exist_ok=True)
+    (directory / "specimen.json").write_text(json.dumps(spec, indent=1))
+    (directory / "visit.toml").write_text(VISIT)
+    (directory / "seedstorm.toml").write_text(system(spec["plot"]))
