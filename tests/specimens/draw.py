@@ -71,7 +71,7 @@ def draw(seed: int) -> Spec:
         "has_a_cursor": choose.random() < 0.3,
         "counts_from_now": choose.random() < 0.5,
         # With eight steps that write, the sweep goes by the stores.
-        "further_steps": choose.choice([0, 0, 0, 0, 2, 7]),
+        "further_steps": choose.choice([0] * 8 + [2, 7]),
     }
 
 

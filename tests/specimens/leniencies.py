@@ -1,4 +1,4 @@
-"""The specimen of each rule by which the judge only warns, and those of three kinds of trial that no other has."""
+"""The specimen of each rule by which the judge only warns, and those of the kinds of trial that no drawn one has."""
 
 import json
 import shutil
@@ -25,9 +25,17 @@ PLOTS = {
     "single callback": ("repeated-callback", "races"),
     "more data": ("n-plus-one", "more_data"),
     "lag": ("lost-write", "durability"),
-    "edge value": ("no-stop", "edge_values"),
+    "edge value": ("recovery", "edge_values"),
 }
-FAILURES = ("lag", "edge value")
+OF_SERVICE = {
+    "nested pool": ("recovery", "pools"),
+    "lost connection": ("recovery", "pools"),
+    "no timeout": ("recovery", "pools"),
+    "stale token": ("recovery", "lifetimes"),
+    "hasty end": ("dropped-request", "lifetimes"),
+}
+PLOTS |= OF_SERVICE
+FAILURES = ("lag", "edge value", "nested pool", "lost connection", "no timeout", "stale token")
 TECHNIQUES = ["races", "interruptions", "durability", "edge_values", "pools", "lifetimes", "more_data"]
 VISIT = """[[flow]]
 [[flow.step]]
@@ -49,7 +57,8 @@ def system(plot: str) -> str:
         return f'[[machine]]\nname = "{name}"\ncommand = "exec {command}"\n{more}\n'
 
     def program(name: str, more: str) -> str:
-        return machine(name, f"/usr/bin/python3 -S -B lenient.py {name}", f'after = ["db"]\n{more}')
+        script = "service" if plot in OF_SERVICE else "lenient"
+        return machine(name, f"/usr/bin/python3 -S -B {script}.py {name}", f'after = ["db"]\n{more}')
 
     text = f"faults.without = {[it for it in TECHNIQUES if it != PLOTS[plot][1]]}\n"
     text += machine("db", f"{REDIS} --repl-diskless-sync-delay 0", "ready.tcp = 6379")
@@ -58,7 +67,7 @@ def system(plot: str) -> str:
     text += program("api", "ready.tcp = 8080")
     if plot in ("failed job", "queue gap"):
         text += program("worker", 'ready.log = "started"')
-    if plot in ("failed call", "single callback"):
+    if plot in ("failed call", "single callback", *OF_SERVICE):
         text += program("provider", "external = true\nready.tcp = 8080")
     return text + '[workload]\nkind = "flows"\nprotocol = "http"\nmachines = "api"\nport = 8080\nscenario = "visit.toml"\n'
 

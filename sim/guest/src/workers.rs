@@ -1,5 +1,5 @@
-//! Worker processes share a socket, and whichever is first accepts the next connection. This notes who has, and lets a
-//! later run give its connections to the same ones.
+//! Worker processes share a socket, and whichever is first accepts the next connection. This notes who has, and can give
+//! connections to chosen ones, so that two runs are served alike.
 
 use crate::files::Description;
 use crate::tasks::{Process, Thread};
@@ -14,10 +14,16 @@ const MOST_NOTED: usize = 2;
 /// A process, by its machine and its id.
 pub type Worker = (MachineId, i32);
 
+/// A machine, and the descriptor of a socket that its workers share.
+type Door = (MachineId, i32);
+
 #[derive(Default)]
 struct Reception {
-    /// By machine and descriptor, the first processes that have accepted from a socket which they share.
-    acceptors: BTreeMap<(MachineId, i32), Vec<i32>>,
+    /// The first processes that have accepted a connection.
+    acceptors: BTreeMap<Door, Vec<i32>>,
+    /// The last one that has. Once they are kept, it stays for as long as it lives.
+    usual: BTreeMap<Door, i32>,
+    keeps_the_usual: bool,
     favoured: Vec<Worker>,
     until_ns: u64,
 }
@@ -39,9 +45,18 @@ pub fn take() -> [Vec<Worker>; MOST_NOTED] {
     })
 }
 
+/// From now on, [`favour`] falls back on the workers that have accepted the last connections.
+pub fn keep_the_usual() {
+    RECEPTION.with_borrow_mut(|reception| reception.keeps_the_usual = true);
+}
+
 /// Until `until_ns`, a process that shares a socket with one of these `workers` leaves its connections to that one.
 pub fn favour(workers: Vec<Worker>, until_ns: u64) {
-    RECEPTION.with_borrow_mut(|reception| (reception.favoured, reception.until_ns) = (workers, until_ns));
+    RECEPTION.with_borrow_mut(|reception| {
+        let usual = reception.usual.iter().filter(|_| workers.is_empty() && reception.keeps_the_usual);
+        let usual = Vec::from_iter(usual.map(|((machine, _), id)| (*machine, *id)));
+        (reception.favoured, reception.until_ns) = ([workers, usual].concat(), until_ns);
+    });
 }
 
 impl Thread {
@@ -62,12 +77,18 @@ impl Thread {
     }
 
     pub(crate) fn note_a_connection(&self, fd: i32, listener: &Rc<Description>) {
+        let (door, own) = ((self.system.machine, fd), self.process.pid);
         RECEPTION.with_borrow_mut(|reception| {
-            let ids = reception.acceptors.entry((self.system.machine, fd)).or_default();
+            let lives =
+                |id: &i32| self.system.process(*id).is_ok_and(|other| self.shares_with(&other, fd, listener));
+            if !reception.keeps_the_usual || !reception.usual.get(&door).is_some_and(lives) {
+                reception.usual.insert(door, own);
+            }
+            let ids = reception.acceptors.entry(door).or_default();
             if ids.len() < MOST_NOTED
                 && !self.system.processes_where(|other| self.shares_with(other, fd, listener)).is_empty()
             {
-                ids.push(self.process.pid);
+                ids.push(own);
             }
         });
     }

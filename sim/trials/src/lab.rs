@@ -142,8 +142,9 @@ pub trait Lab {
     /// The workers of the application that have accepted their socket's first connection since the last call, and those
     /// of its second.
     fn take_workers(&self) -> [Vec<Worker>; 2];
-    /// For this time, the other workers leave the connections to these.
-    fn favour_workers(&self, workers: &[Worker], time: Duration);
+    /// From now on, a request that overlaps with no other goes to the workers that have served the last one, unless it names
+    /// others.
+    fn keep_to_the_usual_workers(&self);
     /// When the trap has kept a call from a server that is silent or absent.
     fn attempts(&self) -> Vec<u64>;
     /// Those of the application.

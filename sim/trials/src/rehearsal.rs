@@ -347,7 +347,7 @@ impl Rehearsal {
         (0..later).rfind(|step| self.profiles[*step].gives.contains(&name))
     }
 
-    fn givers_of(&self, step: usize) -> impl Iterator<Item = usize> {
+    pub(crate) fn givers_of(&self, step: usize) -> impl Iterator<Item = usize> {
         self.profiles[step].needs.iter().filter_map(move |name| self.giver_of(*name, step))
     }
 

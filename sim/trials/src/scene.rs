@@ -32,7 +32,7 @@ pub struct Request {
     /// In a scene of service, its form is loaded again for each copy.
     pub(crate) reloads: bool,
     /// These processes serve it, if they can.
-    pub(crate) workers: Vec<Worker>,
+    pub workers: Vec<Worker>,
 }
 
 impl From<usize> for Request {
@@ -230,6 +230,8 @@ pub struct Scene {
     pub(crate) insists: bool,
     /// Before a retry, the user repeats so many of the [commands before](crate::Rehearsal::commands_before) the request.
     pub(crate) starts_over: usize,
+    /// The request's forms are reloaded before those commands, and not after them.
+    pub(crate) reloads_first: bool,
     pub(crate) depth: Depth,
     /// Ids that lists show and no reply has given, each with the number of its value. The reads are sent for those too.
     pub(crate) listed: Vec<(usize, String)>,

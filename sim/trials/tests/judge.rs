@@ -1,80 +1,101 @@
 //! The judge on recorded observations of specimens. `recordings/renew` makes them.
 
 use flate2::read::GzDecoder;
-use seedstorm_trials::{Finding, Recording};
+use seedstorm_plan::TrialKind;
+use seedstorm_trials::{Finding, LENIENCIES, Recording, columns};
 use serde_json::Value;
+use std::collections::BTreeSet;
 
-macro_rules! pair {
-    ($name:literal) => {
-        [
-            parsed(include_bytes!(concat!("recordings/", $name, ".json.gz"))),
-            parsed(include_bytes!(concat!("recordings/", $name, "-twin.json.gz"))),
-        ]
-    };
+/// The name of a specimen, the checker that reports its bug, and some words of that finding.
+const BUGS: [(&str, &str, &str); 23] = [
+    ("lost-update", "serializability", "what no serial order does"),
+    ("checked-too-early", "serializability", "one more"),
+    ("half-done", "atomicity", "half done"),
+    ("key-stored-first", "atomicity", "half done"),
+    ("sent-again", "atomicity", "a lost reply"),
+    ("acknowledged-early", "lost-write", "acknowledged"),
+    ("job-twice", "atomicity", "total is 60, not 30"),
+    ("error-swallowed", "atomicity", "never finished"),
+    ("stale-job", "serializability", "final"),
+    ("typed-callback", "idempotence", "takes effect twice"),
+    ("one-seat", "serializability", "a race with a second user"),
+    ("voucher", "serializability", "both users"),
+    ("last-item", "serializability", "what no serial order does"),
+    ("stale-cache", "serializability", "what no serial order does"),
+    ("seeded-twice", "serializability", "started after the other"),
+    ("lag", "lost-write", "next step is refused"),
+    ("edge-value", "recovery", "no longer answered"),
+    ("nested-pool", "recovery", "at once"),
+    ("lost-connection", "recovery", "outages of `provider`"),
+    ("no-timeout", "recovery", "unanswered"),
+    ("stale-token", "recovery", "After a month"),
+    ("hasty-end", "dropped-request", "gets no answer"),
+    ("more-data", "n-plus-one", "For each row it sends `LINDEX lines`"),
+];
+
+#[allow(clippy::disallowed_methods, reason = "no simulation runs")]
+fn recording(name: &str) -> Value {
+    let path = format!("{}/tests/recordings/{}.json.gz", env!("CARGO_MANIFEST_DIR"), name.replace(' ', "-"));
+    let packed = std::fs::read(&path).unwrap_or_else(|error| panic!("{path}: {error}"));
+    serde_json::from_str(&std::io::read_to_string(GzDecoder::new(&packed[..])).unwrap()).unwrap()
 }
 
-fn parsed(packed: &[u8]) -> Value {
-    serde_json::from_str(&std::io::read_to_string(GzDecoder::new(packed)).unwrap()).unwrap()
-}
-
-fn findings(recording: Value) -> Option<Vec<Finding>> {
+fn judged(recording: Value) -> Option<Vec<Finding>> {
     serde_json::from_value::<Recording>(recording).unwrap().findings()
 }
 
-#[track_caller]
-fn assert_only_the_bug_fails([bug, twin]: [Value; 2], checker: &str, words: &str) {
-    let [bug, twin] =
-        [bug, twin].map(|it| findings(it).expect("the judge asks for new scenes: run recordings/renew"));
-    let failure = bug.iter().find(|it| it.fails).expect("the bug is missed");
-    assert_eq!(failure.checker, checker);
-    let text = format!("{}\n{}", failure.sentence, failure.text());
-    assert!(text.contains(words), "{text}");
-    assert_eq!(Vec::from_iter(twin.iter().map(|it| &it.sentence)), Vec::<&String>::new());
+fn findings(name: &str) -> Vec<Finding> {
+    judged(recording(name))
+        .unwrap_or_else(|| panic!("the judge asks for new scenes: run recordings/renew {name}"))
+}
+
+fn sentences(findings: &[Finding]) -> Vec<&String> {
+    findings.iter().map(|finding| &finding.sentence).collect()
 }
 
 #[test]
-fn a_lost_update_fails_and_a_time_spent_on_waiting_does_not() {
-    assert_only_the_bug_fails(pair!("lost-update"), "serializability", "what no serial order does");
+fn each_bug_is_found_and_its_correct_twin_passes() {
+    for (name, checker, words) in BUGS {
+        let all = findings(name);
+        let found = all.iter().find(|finding| finding.checker == checker);
+        let found = found.unwrap_or_else(|| panic!("{name} is missed: {:?}", sentences(&all)));
+        let text = format!("{}\n{}", found.sentence, found.text());
+        assert!(text.contains(words), "{name}: {text}");
+        assert_eq!(found.fails, !["hasty-end", "more-data"].contains(&name), "{name}");
+        let twin = findings(&format!("{name}-twin"));
+        assert!(twin.is_empty(), "{name}: {:?}", sentences(&twin));
+    }
 }
 
 #[test]
-fn a_check_before_its_transaction_fails() {
-    assert_only_the_bug_fails(pair!("checked-too-early"), "serializability", "one more");
+fn each_kind_of_trial_has_such_a_bug() {
+    let kind = |name| serde_json::from_value::<TrialKind>(recording(name)[1]["kind"].take()).unwrap();
+    let recorded = BTreeSet::from_iter(BUGS.map(|(name, ..)| kind(name)));
+    assert_eq!(recorded, BTreeSet::from_iter(columns().iter().map(|column| column.kind)));
 }
 
 #[test]
-fn a_step_that_no_retry_completes_fails() {
-    assert_only_the_bug_fails(pair!("half-done"), "atomicity", "half done");
-}
-
-#[test]
-fn an_idempotency_key_that_is_stored_before_its_work_fails() {
-    assert_only_the_bug_fails(pair!("key-stored-first"), "atomicity", "half done");
-}
-
-#[test]
-fn a_commit_that_is_sent_again_fails() {
-    assert_only_the_bug_fails(pair!("sent-again"), "atomicity", "a lost reply");
-}
-
-#[test]
-fn a_reply_before_the_commit_fails() {
-    assert_only_the_bug_fails(pair!("acknowledged-early"), "lost-write", "acknowledged");
+fn each_leniency_warns_of_its_specimen_and_stands_in_the_manual() {
+    let manual = include_str!("../../../docs/flows.md");
+    for rule in &LENIENCIES {
+        let [flawed, twin] =
+            [rule.name.to_owned(), format!("{} twin", rule.name)].map(|name| findings(&name));
+        let warns = |all: &[Finding]| all.iter().any(|finding| finding.checker == rule.warning);
+        assert!(
+            warns(&flawed) && !warns(&twin),
+            "{}: {:?}",
+            rule.name,
+            [sentences(&flawed), sentences(&twin)]
+        );
+        assert!(flawed.iter().chain(&twin).all(|finding| !finding.fails), "{}", rule.name);
+        let row = format!("| {} | `{}` | {} |", rule.name, rule.warning, rule.reason);
+        assert!(manual.contains(&row), "docs/flows.md lacks this row: {row}");
+    }
 }
 
 #[test]
 fn there_is_no_verdict_without_the_observations_that_it_rests_on() {
-    let [mut bug, _] = pair!("lost-update");
+    let mut bug = recording("lost-update");
     bug[2].as_array_mut().unwrap().pop();
-    assert!(findings(bug).is_none());
-}
-
-#[test]
-fn a_job_that_is_done_twice_fails_and_a_count_of_its_attempts_does_not() {
-    assert_only_the_bug_fails(pair!("job-twice"), "atomicity", "total is 60, not 30");
-}
-
-#[test]
-fn two_users_who_both_get_the_one_seat_fail() {
-    assert_only_the_bug_fails(pair!("one-seat"), "serializability", "a race with a second user");
+    assert!(judged(bug).is_none());
 }

@@ -5,6 +5,7 @@ import json
 import os
 import select
 import socket
+import sqlite3
 import time
 import urllib.request
 from collections.abc import Callable
@@ -45,6 +46,13 @@ def redis(*words: object, host: str = "db") -> Any:
 def atomically(script: str, keys: list[str], *values: object) -> Any:
     """`r` calls a command."""
     return redis("EVAL", f"local r = redis.call; {script}", len(keys), *keys, *values)
+
+
+def sql(statement: str) -> list[object]:
+    """For those that keep their data in SQLite."""
+    with contextlib.closing(sqlite3.connect("/data/app.db", isolation_level=None, timeout=20)) as db:
+        db.execute(f"PRAGMA synchronous = {'FULL' if BUG and PLOT == 'unsynced commit' else 'EXTRA'}")
+        return db.execute(statement).fetchall()
 
 
 def post(url: str, body: Body) -> Any:

@@ -1,27 +1,18 @@
 """An order for each rule by which the judge only warns, and for the kinds of trial that no other specimen has."""
 
-import contextlib
 import itertools
 import json
-import os
-import sqlite3
 import sys
 import threading
 import time
 
-from base import BUG, PLOT, Body, atomically, insist, post, redis, serve
+from base import BUG, PLOT, Body, atomically, insist, post, redis, serve, sql
 
-NUMBERS, KEPT = itertools.count(1000), list[str]()
+NUMBERS, KEPT, LOCK = itertools.count(1000), list[str](), threading.Lock()
 
 
 def add(row: Body, key: str = "one") -> None:
     redis("HSET", "orders", key, json.dumps(row))
-
-
-def sql(statement: str) -> list[object]:
-    with contextlib.closing(sqlite3.connect("/data/app.db", isolation_level=None)) as db:
-        db.execute(f"PRAGMA synchronous = {'FULL' if BUG else 'EXTRA'}")
-        return db.execute(statement).fetchall()
 
 
 def numbered() -> int:
@@ -54,8 +45,10 @@ def write(body: Body) -> None:
     elif PLOT == "volatile data" and BUG:
         KEPT.append("lamp")
         return
-    elif PLOT == "edge value" and body.get("item") is None and BUG:
-        os._exit(1)
+    elif PLOT == "edge value":
+        LOCK.acquire()
+        if body.get("item") is not None or not BUG:
+            LOCK.release()
     elif PLOT == "more data":
         redis("RPUSH", "lines", "lamp")
     elif PLOT == "single callback":

@@ -94,21 +94,31 @@ impl Wording<'_> {
         unmasked(&(self.hide)(event.shape()))
     }
 
-    /// Whether an event of a race belongs to the page that the request which has ended first has redirected to. The other
-    /// request keeps to its connections, or to its usual statements.
+    /// Whether an event of a race belongs to a page that one of its requests redirects to. It then comes after the request's
+    /// last commit, or after its reply while the other request still runs.
     fn is_of_the_next_page(&self, scene: &Scene, seen: &Observation, event: &Event) -> bool {
-        let [first, rival] = &seen.answers[..] else { return false };
-        let (ended, other) = if rival.at_ns < first.at_ns { (rival, 0) } else { (first, 1) };
-        if self.setting.waits_for_jobs || ended.location.is_none() || event.at_ns <= ended.at_ns {
+        let ([first, rival], false) = (&seen.answers[..], self.setting.waits_for_jobs) else { return false };
+        let is_the_rivals = seen.is_of_the_rival(event);
+        let mut commits = seen.events.iter().filter(|own| own.statement.commits);
+        let last_commit = commits.rfind(|own| seen.is_of_the_rival(own) == is_the_rivals);
+        let redirects = if is_the_rivals { rival } else { first }.location.is_some();
+        if redirects && last_commit.is_some_and(|commit| commit.at_ns < event.at_ns) {
+            return true;
+        }
+        let ended = if rival.at_ns < first.at_ns { rival } else { first };
+        if ended.location.is_none() || event.at_ns <= ended.at_ns {
             return false;
         }
+        let does_the_rival_run = rival.at_ns >= first.at_ns;
+        let is_all_held = !does_the_rival_run && event.at_ns < seen.released_ns;
+        // The request that still runs keeps to its connections, or to its usual statements.
         let mut earlier = seen.events.iter().filter(|own| own.at_ns <= ended.at_ns);
-        let usual = &self.setting.rehearsal.profiles[scene.requests[other].step].own;
-        let may_be_the_others = earlier
-            .rfind(|own| own.connection == event.connection)
-            .is_some_and(|own| seen.is_of_the_rival(own) == (other == 1))
+        let last_use = earlier.rfind(|own| own.connection == event.connection);
+        let usual =
+            &self.setting.rehearsal.profiles[scene.requests[usize::from(does_the_rival_run)].step].own;
+        let may_be_its_own = last_use.is_some_and(|own| seen.is_of_the_rival(own) == does_the_rival_run)
             || usual.iter().any(|own| own.shape() == event.shape());
-        other == 0 && event.at_ns < seen.released_ns || !may_be_the_others
+        is_all_held || !may_be_its_own
     }
 
     /// Those that write, and those that read what is written. If they are many, only those about the damaged tables.

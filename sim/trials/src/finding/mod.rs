@@ -30,7 +30,7 @@ use seedstorm_protocols::trace::{Event, Peer};
 use std::collections::{BTreeMap, BTreeSet};
 
 const WIDTH: usize = 92;
-/// A column that more reads show is hardly a side issue.
+/// The most names in an entry of `ignore` that a finding offers. A column that more reads show is hardly a side issue.
 const MOST_IGNORED: usize = 4;
 const ACCEPTED_TWICE: &str = "succeeds and takes effect, although one after the other the second is refused";
 const PAST_THE_CHECK: &str =
@@ -120,7 +120,9 @@ fn offer_to_ignore(changes: &[&Change]) -> Option<String> {
     let names = columns.iter().map(|(location, column)| {
         serde_json::Value::from(column_name(location, column).replace('?', "*")).to_string()
     });
-    (stored == 1 && columns.len() <= MOST_IGNORED).then(|| {
+    // A text of a page is named by its tag, so its name would cover much else.
+    let is_in_a_page = names.clone().any(|name| name.contains('<'));
+    (stored == 1 && columns.len() <= MOST_IGNORED && !is_in_a_page).then(|| {
         format!(
             "If that column may rightly differ, give the workload: ignore = [{}]",
             Vec::from_iter(names).join(", ")

@@ -68,7 +68,7 @@ pub(crate) enum Flaw {
     Volatile,
     /// One after the other, the second would have been refused.
     BothAccepted,
-    /// The worker processes that have served a race leave the same one after the other.
+    /// The worker processes that have served a race do the same damage if its requests come one after the other.
     OfItsWorkers,
     /// The words of the reply, and of the store.
     ServerError(String),

@@ -42,7 +42,8 @@ pub const LENIENCIES: [Leniency; 14] = [
     Leniency {
         name: "other worker",
         warning: "worker-state",
-        reason: "The same worker processes leave the same state without a race. Each keeps something in its own memory.",
+        reason: "The result is the same without a race, if the same two worker processes serve the requests. \
+                 What each keeps in its memory may be a harmless count, or a stale balance.",
         applies: |flaw| *flaw == Flaw::OfItsWorkers,
     },
     Leniency {

@@ -49,7 +49,7 @@ impl Judge<'_> {
         depth: Depth,
         counts: &dyn Fn(&Location) -> bool,
     ) -> Asked<Lookalikes> {
-        // The experiment on caches is made after the last step.
+        // The experiment on caches asks for masks too, at the end of the visit, where there is no step to send.
         let has_a_step = self.setting.step < self.rehearsal().profiles.len();
         let may_not_survive_a_day = self.rehearsal().schedules.is_unknown;
         if !has_a_step || self.setting.starts_anew || may_not_survive_a_day {
@@ -74,7 +74,6 @@ impl Judge<'_> {
         Ok(found)
     }
 
-    /// Whether a second and a third request move a time by the same amount. One with a random part moves by another.
     fn is_extended(
         &self,
         masks: &Masks,
@@ -83,13 +82,8 @@ impl Judge<'_> {
         depth: Depth,
     ) -> Asked<bool> {
         let after = |count| self.reference(&vec![request.clone(); count], depth);
-        let extension = |count| -> Asked<Option<(f64, f64)>> {
-            let (earlier, later) = (after(count - 1)?, after(count)?);
-            let skew_s = later.skew_s(&earlier);
-            Ok(masks.extension(deadline, [&earlier.state, &later.state], skew_s).zip(Some(skew_s)))
-        };
-        let Some((second_s, _)) = extension(2)? else { return Ok(false) };
-        Ok(extension(3)?.is_some_and(|(third_s, skew_s)| (third_s - second_s).abs() <= skew_s))
+        let (once, twice) = (after(1)?, after(2)?);
+        Ok(masks.is_extended(deadline, [&once.state, &twice.state], twice.skew_s(&once)))
     }
 
     fn exact(
@@ -124,7 +118,7 @@ impl Judge<'_> {
         let nominees_after = |scene: &Scene| Ok(masks.nominees(&self.see(scene)?.state));
         let mut steady = nominees_after(usual)?;
         steady.retain(|(location, ..), _| counts(location));
-        // What is made from the hour has not changed in the first of these runs.
+        // A time that is cut to its hour is the same a few seconds later, so only the next day shows that it moves.
         for variation in [Variation::OtherRandomness, Variation::ADayLater] {
             if !steady.is_empty() {
                 let again = nominees_after(&usual.varied(variation))?;

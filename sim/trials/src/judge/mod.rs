@@ -291,12 +291,14 @@ impl<'a> Judge<'a> {
         }
         let alarm = question(self)?;
         // A query without `ORDER BY` may give its rows in any order, so that alone is no damage. It shows some if stored
-        // values differ too, such as positions. Two different steps may rightly come in either order in each list.
+        // values differ too, such as positions. Two requests that differ may rightly come in either order in each list.
         let is_hidden = alarm.as_ref().is_some_and(|alarm| alarm.flaw == Flaw::OnlyStored);
-        let is_one_step = scene.requests.iter().all(|request| request.step == self.setting.step);
+        let are_alike = scene.requests.iter().all(|request| {
+            request.step == self.setting.step && request.replacements.is_empty() && !request.is_second
+        });
         let is_in_data =
             |change: &Change| change.is_in_values() && !self.setting.is_incidental(&change.location);
-        if is_hidden && is_one_step && first.changes.iter().any(is_in_data) {
+        if is_hidden && are_alike && first.changes.iter().any(is_in_data) {
             let mut judge = self.colleague();
             judge.memory.are_replies_ordered = true;
             if let Some(shown) = question(&mut judge)?.filter(|alarm| alarm.flaw != Flaw::OnlyStored) {
@@ -373,7 +375,13 @@ impl<'a> Judge<'a> {
             return alarm(Flaw::BestEffort, shown);
         }
         let flaw = if is_undone { Flaw::Lost } else { Flaw::Lasting };
-        self.confirm(Alarm { scene, flaw, damage: shown }, &orders)
+        let confirmed = self.confirm(Alarm { scene: scene.clone(), flaw, damage: shown }, &orders)?;
+        if confirmed.is_some() || !scene.is_a_race() {
+            return Ok(confirmed);
+        }
+        // What the reads show has turned out to be noise, as that of a cache may. The stored rows are still wrong.
+        let stored = self.nearest(seen, (&orders, Depth::Shown), &was_stored)?;
+        if stored.changes.is_empty() { Ok(None) } else { alarm(Flaw::OnlyStored, stored) }
     }
 
     /// Whether new rows have only got each other's ids in the `first` damage. They are then listed in another order, which
@@ -383,7 +391,11 @@ impl<'a> Judge<'a> {
         let is_a_permutation = |(_, changes): &(Order, Vec<Change>)| {
             masks.is_a_permutation(&Vec::from_iter(changes.iter().filter(|change| is_stored(change))))
         };
-        Ok(shown.changes.iter().all(Change::is_in_values) && first.from_each.iter().any(is_a_permutation))
+        let is_all_stored =
+            self.setting.are_stores_readable && self.rehearsal().is_all_stored(self.setting.step);
+        Ok(is_all_stored
+            && shown.changes.iter().all(Change::is_in_values)
+            && first.from_each.iter().any(is_a_permutation))
     }
 
     /// Masks what an orderly restart changes. If that is all that the step shows, it gives that.

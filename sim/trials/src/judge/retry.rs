@@ -40,7 +40,7 @@ impl Judge<'_> {
         }
         let alarm =
             self.try_a_retry(scene, &[0], &allowed(scene, &[0]), [nearest.clone(), nearest.clone()])?;
-        Ok(alarm.filter(|alarm| alarm.flaw.fails()))
+        Ok(alarm.filter(|alarm| alarm.flaw.fails() || alarm.flaw == Flaw::RepairedInTime))
     }
 
     /// `shown` and `stored` are the damage before the retry, against the `first` orders.
@@ -168,6 +168,15 @@ impl Judge<'_> {
             let (scene, seen) = self.with_listed_ids(&Scene { starts_over, ..retried.clone() })?;
             let has_worked = |run: Seen<'_>| run.retries.iter().all(|answer| answer.is_success);
             if has_worked(seen) {
+                // A form that only follows a command, as one with a token does, need not owe it anything.
+                let reloads_first = Scene { reloads_first: true, ..scene.clone() };
+                if !rehearsal
+                    .givers_of(request.step)
+                    .any(|giver| giver >= command && !rehearsal.profiles[giver].is_safe)
+                    && has_worked(self.see(&reloads_first)?)
+                {
+                    return Ok(None);
+                }
                 let rest = self.damage(seen, (orders, Depth::Shown), &counts)?;
                 return Ok(rest.changes.is_empty().then_some(command));
             } else if seen.could_not_start_over && self.memory.role != Role::Scout {

@@ -1,9 +1,10 @@
-//! A race is often served by two worker processes, and its reference runs by one. What each keeps in its own memory, such
+//! A race is often served by two worker processes, and its reference runs always by one. What each keeps in its own memory, such
 //! as a count of its requests, then differs without any overlap.
 
-use super::{Alarm, Asked, Judge, is_shown, overlaps};
+use super::{Alarm, Asked, Judge, is_stored, overlaps};
 use crate::scene::{Depth, Request};
 use crate::state::Change;
+use std::slice;
 
 impl Judge<'_> {
     /// Whether none of the damage is left against a serial order on the workers of its race. That does not count if they
@@ -16,8 +17,11 @@ impl Judge<'_> {
         let outcomes = |order: &[Request]| -> Asked<Vec<bool>> {
             Ok(self.reference(order, Depth::Shown)?.answers.iter().map(|answer| answer.is_success).collect())
         };
+        // A worker's cache may hide from the reads that a serial order stores something else.
+        let is_data = |change: &Change| is_stored(change) && !self.setting.is_incidental(&change.location);
+        let stored = self.nearest(seen, (slice::from_ref(&damage.order), Depth::Shown), &is_data)?.changes;
         let is_damaged =
-            |change: &Change| is_shown(change) && damage.changes.iter().any(|own| overlaps(own, change));
+            |change: &Change| damage.changes.iter().chain(&stored).any(|own| overlaps(own, change));
         let requests = [first, second];
         // Requests that are sent together may have been accepted in either order.
         let sides: &[[usize; 2]] = if scene.point.is_some() { &[[0, 1]] } else { &[[0, 1], [1, 0]] };

@@ -118,6 +118,8 @@ impl<'a, L: Lab> Player<'a, L> {
         if let SceneKind::Strain(strain) = &scene.kind {
             return Box::pin(self.strain(scene, strain)).await;
         }
+        // What each worker keeps in its memory would otherwise look like noise, and its mask would hide damage.
+        self.lab.keep_to_the_usual_workers();
         // The injection points of a job count the statements of that page too, and have to be the same at every depth.
         let loads_pages = scene.depth > Depth::Bare || self.setting.waits_for_jobs;
         let player = Player { walk: self.walk.clone(), second: self.second.clone(), loads_pages, ..*self };
@@ -234,7 +236,6 @@ impl<'a, L: Lab> Player<'a, L> {
 
     /// Sends a request, and then loads the page that it redirects to. Only that page says whether it has worked.
     async fn submit(&self, request: &Request, mut walk: Walk) -> Sent {
-        self.lab.favour_workers(&request.workers, QUIET);
         let mut answer = ask(self.lab, request, &mut walk).await;
         if answer.status.is_some_and(|status| status / 100 == 3) {
             let page = match self.loads_pages {

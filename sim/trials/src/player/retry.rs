@@ -66,10 +66,15 @@ impl<L: Lab> Player<'_, L> {
             let mut commands = self.rehearsal.commands_before(request.step);
             commands.truncate(scene.starts_over);
             if !commands.is_empty() {
+                if scene.reloads_first {
+                    user.reload_forms(request.step, &mut walk).await;
+                }
                 seen.could_not_start_over |= !user.start_over(&commands, &mut walk, scene.depth).await;
-                user.reload_forms(request.step, &mut walk).await;
+                if !scene.reloads_first {
+                    user.reload_forms(request.step, &mut walk).await;
+                }
             }
-            for is_last in [false, true] {
+            for is_last in [scene.reloads_first, true] {
                 (*answer, walks[*place]) = self.submit(request, walk.clone()).await;
                 let is_turned_away = self.rehearsal.is_turned_away(request.step, answer);
                 if is_last || answer.is_success && !is_turned_away && !scene.insists {

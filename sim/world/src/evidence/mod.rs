@@ -130,9 +130,8 @@ impl Evidence {
             (tried > 0).then(|| format!("Trials tried {tried} of their {all} injection points{rest}."));
         let masks =
             self.masks.iter().filter(|_| quotes).cloned().reduce(|all, next| format!("{all}; {next}"));
-        let masks = masks.map(|all| {
-            format!("Differences in these were masked as times, tokens or other noise: {all}.")
-        });
+        let masks = masks
+            .map(|all| format!("Differences in these were masked as times, tokens or other noise: {all}."));
         count.into_iter().chain(aims).chain(masks).collect()
     }
 

@@ -36,6 +36,8 @@ use tokio::io::{AsyncReadExt, AsyncWriteExt};
 
 /// A request may be held, and then wait for a lock or for a server that is away.
 const PATIENCE: Duration = Duration::from_secs(40);
+/// A connection waits so long for the worker that is to get it.
+const FAVOUR_NS: u64 = 300_000_000;
 const SILENCE: Duration = Duration::from_millis(100);
 const LONGEST_REPLY: usize = 64 << 10;
 /// A machine that starts is waited for so long, since it may need one that comes later.
@@ -187,6 +189,11 @@ impl Lab for SimulatedLab<'_> {
             history.complete(id, outcome);
             Some((reply?, own))
         };
+        let favoured =
+            request.workers.iter().map(|(index, process)| (self.context.machine(*index), *process));
+        // Requests that overlap need whichever worker is free.
+        let is_alone = !self.with_trace(|trace| trace.is_in_a_request());
+        workers::favour(favoured.collect(), if is_alone { self.now_ns() + FAVOUR_NS } else { 0 });
         self.with_trace(Trace::begin_a_request);
         let sent = self.context.on(self.context.client_machine(self.load, 1), send).await;
         self.with_trace(Trace::end_a_request);
@@ -242,9 +249,8 @@ impl Lab for SimulatedLab<'_> {
             .map(|all| all.into_iter().filter_map(|(id, process)| Some((index(id)?, process))).collect())
     }
 
-    fn favour_workers(&self, favoured: &[Worker], time: Duration) {
-        let favoured = favoured.iter().map(|(index, process)| (self.context.machine(*index), *process));
-        workers::favour(favoured.collect(), self.now_ns() + time.as_nanos() as u64);
+    fn keep_to_the_usual_workers(&self) {
+        workers::keep_the_usual();
     }
 
     fn attempts(&self) -> Vec<u64> {

@@ -6,10 +6,14 @@ use crate::state::shapes::as_a_time;
 use crate::state::{Change, Location, Row, State};
 
 /// An application may cut a time to its minute.
-const PRECISION_S: f64 = 60.0;
+const MINUTE_S: f64 = 60.0;
 
 /// A column of times that requests extend.
 pub(crate) type Deadline = (Location, String);
+
+fn precision_s(time_s: f64) -> f64 {
+    if time_s % MINUTE_S == 0.0 { MINUTE_S } else { 1.0 }
+}
 
 impl Masks {
     /// The times in a column, the earliest first, each with its value.
@@ -23,13 +27,18 @@ impl Masks {
         times
     }
 
-    /// The seconds by which the latest new time of a column is later in the second state, if the clocks cannot explain
-    /// that. They differ by `skew_s` at most.
-    pub(crate) fn extension(&self, deadline: &Deadline, states: [&State; 2], skew_s: f64) -> Option<f64> {
-        let is_new =
-            |(_, value): &(f64, String)| self.is_new(&deadline.0, &(deadline.1.clone(), value.clone()));
-        let [earlier, later] = states.map(|state| self.times(state, deadline).into_iter().rfind(is_new));
-        Some(later?.0 - earlier?.0).filter(|seconds| *seconds > skew_s + PRECISION_S)
+    /// From the states after one request and after two, whose clocks differ by `skew_s` at most. The second has to add what
+    /// the first has added to the present or to an old time, which it would not if a part of the time were random.
+    pub(crate) fn is_extended(&self, deadline: &Deadline, states: [&State; 2], skew_s: f64) -> bool {
+        let (location, column) = deadline;
+        let is_new = |(_, value): &(f64, String)| self.is_new(location, &(column.clone(), value.clone()));
+        let latest = states.map(|state| self.times(state, deadline).into_iter().rfind(is_new));
+        let [Some((once_s, _)), Some((twice_s, _))] = latest else { return false };
+        let (added_s, slack_s) = (twice_s - once_s, skew_s + precision_s(once_s));
+        let old = self.old.get(location).into_iter().flatten().filter(|(own, _)| own == column);
+        let mut starts =
+            old.filter_map(|(_, value)| as_a_time(value.trim_matches('"'), self.now_s)).chain([self.now_s]);
+        added_s > slack_s && starts.any(|start_s| (once_s - start_s - added_s).abs() <= slack_s)
     }
 
     /// Adds a change for each of the [`Masks::deadlines`] that differs by more than the clocks do, and has none yet.
@@ -48,7 +57,7 @@ impl Masks {
             }
             let [got, wanted] = states.map(|state| self.times(state, deadline));
             let mut pairs = got.iter().zip(&wanted).filter(|_| got.len() == wanted.len());
-            let wrong = pairs.find(|(got, wanted)| (got.0 - wanted.0).abs() > skew_s + PRECISION_S);
+            let wrong = pairs.find(|(got, wanted)| (got.0 - wanted.0).abs() > skew_s + precision_s(wanted.0));
             let row = |(_, value): &(f64, String)| Some(Row::from([(column.clone(), value.clone())]));
             changes.extend(wrong.map(|(got, wanted)| Change::new(location, row(got), row(wanted))));
         }

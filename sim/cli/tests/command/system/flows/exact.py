@@ -29,6 +29,7 @@ UPDATES = {
     "queue": lambda old: json.dumps([*(queue := json.loads(old or '["a", "b", "c"]'))[1:], queue[0]]),
     "cart": lambda old: base64.b64encode(base64.b64decode(old or "") + b"Lamp, 12 Euro; Desk").decode(),
     "meter": lambda old: max(old or 0, int(time.time())) + 300,
+    "capped": lambda old: min(max(old or 0, time.time()) + 600, time.time() + 1500),
     "rented": lambda old: (max(datetime.fromisoformat(old or "2000-01-01"), datetime.now()) + RENT).isoformat(" "),
     # These are noise, whoever writes last.
     "lease": lambda _: time.time() + 600 + secrets.randbelow(900),
@@ -101,6 +102,8 @@ def post(db, name, argument):
         if db.execute("SELECT is_archived FROM document").fetchall()[0][0]:
             return 409, {}
         db.execute("UPDATE document SET is_archived = 1, revision = revision + 1")
+    elif name == "gifts":
+        db.execute("UPDATE cell SET value = 1 WHERE name = 'gift'")
     elif name == "tags":
         for tag in ("red", "green"):
             add(db, tag)

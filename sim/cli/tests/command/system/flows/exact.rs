@@ -40,7 +40,7 @@ fn assert_only_the_bug_fails(technique: &str, steps: &[&str], words: &str) {
 
 #[test]
 fn a_lost_update_fails_although_its_value_looks_like_a_time_or_a_token() {
-    for name in ["cents", "wei", "parked", "cart", "meter", "rented"] {
+    for name in ["cents", "wei", "parked", "cart", "meter", "capped", "rented"] {
         let steps = [format!("POST /update/{name}"), format!("GET /cell/{name}")];
         assert_only_the_bug_fails("races", &steps.each_ref().map(String::as_str), "cell.value");
     }
@@ -132,6 +132,8 @@ fn a_user_may_ask_for_another_code_but_a_second_order_does_not_mend_the_first() 
         );
         assert!(screen.contains("only if its user starts over at `POST /codes"), "{screen}");
     }
+    let steps = ["POST /gifts", "GET /index token /cursor", "POST /redeem/402/${token}", "GET /cell/reward"];
+    assert_only_the_bug_fails("interruptions", &steps, "a retry gets 402");
     let steps = ["POST /codes id /id", "POST /pay/${id}", "GET /paid/${id}"];
     assert_only_the_bug_fails("interruptions", &steps, "a retry gets 409");
 }
