@@ -34,8 +34,8 @@ OF_SERVICE = {
     "stale token": ("recovery", "lifetimes"),
     "hasty end": ("dropped-request", "lifetimes"),
 }
-PLOTS |= OF_SERVICE
-FAILURES = ("lag", "edge value", "nested pool", "lost connection", "no timeout", "stale token")
+PLOTS |= OF_SERVICE | {"cold cache": ("serializability", "races")}
+FAILURES = ("lag", "cold cache", "edge value", "nested pool", "lost connection", "no timeout", "stale token")
 TECHNIQUES = ["races", "interruptions", "durability", "edge_values", "pools", "lifetimes", "more_data"]
 VISIT = """[[flow]]
 [[flow.step]]
@@ -44,6 +44,7 @@ body = '{"item": "lamp"}'
 [[flow.step]]
 path = "/overview"
 """
+CACHED_READ = '[[flow.step]]\npath = "/total"\n'
 
 
 def draw(seed: int) -> Spec:
@@ -75,5 +76,5 @@ def system(plot: str) -> str:
 def write(spec: Spec, directory: Path) -> None:
     shutil.copytree(HERE / "theatre", directory, dirs_exist_ok=True)
     (directory / "specimen.json").write_text(json.dumps(spec, indent=1))
-    (directory / "visit.toml").write_text(VISIT)
+    (directory / "visit.toml").write_text(VISIT + CACHED_READ * (spec["plot"] == "cold cache"))
     (directory / "seedstorm.toml").write_text(system(spec["plot"]))

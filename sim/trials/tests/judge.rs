@@ -21,7 +21,7 @@ const BUGS: [(&str, &str, &str); 23] = [
     ("one-seat", "serializability", "a race with a second user"),
     ("voucher", "serializability", "both users"),
     ("last-item", "serializability", "what no serial order does"),
-    ("stale-cache", "serializability", "what no serial order does"),
+    ("cold-cache", "serializability", "what no serial order does"),
     ("seeded-twice", "serializability", "started after the other"),
     ("lag", "lost-write", "next step is refused"),
     ("edge-value", "recovery", "no longer answered"),

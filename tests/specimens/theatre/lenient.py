@@ -6,7 +6,7 @@ import sys
 import threading
 import time
 
-from base import BUG, PLOT, Body, atomically, insist, post, redis, serve, sql
+from base import BUG, PLOT, Body, Handler, atomically, insist, post, redis, serve, sql
 
 NUMBERS, KEPT, LOCK = itertools.count(1000), list[str](), threading.Lock()
 
@@ -49,6 +49,8 @@ def write(body: Body) -> None:
         LOCK.acquire()
         if body.get("item") is not None or not BUG:
             LOCK.release()
+    elif PLOT == "cold cache":
+        atomically("r('INCR', KEYS[1]); r('DEL', KEYS[2])", ["total", "cache"])
     elif PLOT == "more data":
         redis("RPUSH", "lines", "lamp")
     elif PLOT == "single callback":
@@ -94,6 +96,14 @@ def overview(_: Body) -> tuple[int, Body]:
     return status, {"orders": orders + KEPT, "total": redis("GET", "total"), "lines": redis("LRANGE", "lines", 0, -1)}
 
 
+def total(_: Body) -> tuple[int, Body]:
+    if not (text := redis("GET", "cache")):
+        text = redis("GET", "total") or "0"
+        is_current = "true" if BUG else "(r('GET', KEYS[1]) or '0') == ARGV[1]"
+        atomically(f"if {is_current} then r('SET', KEYS[2], ARGV[1]) end", ["total", "cache"], text)
+    return 200, {"total": text}
+
+
 def paid(_: Body) -> tuple[int, Body]:
     atomically(f"r('{'INCRBY' if BUG else 'SET'}', KEYS[1], 30)", ["total"])
     return 200, {}
@@ -126,7 +136,8 @@ def charge(_: Body) -> tuple[int, Body]:
 if sys.argv[1] == "api":
     if PLOT == "unsynced commit":
         sql("CREATE TABLE IF NOT EXISTS orders (amount)")
-    serve({"POST order": order, "POST paid": paid, "GET overview": overview}, PLOT == "other worker" and BUG)
+    routes: dict[str, Handler] = {"POST order": order, "POST paid": paid, "GET overview": overview, "GET total": total}
+    serve(routes, PLOT == "other worker" and BUG)
 elif sys.argv[1] == "provider":
     serve({"POST mails": lambda _: (200, {}), "POST charges": charge})
 print("started", flush=True)
