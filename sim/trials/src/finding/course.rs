@@ -121,13 +121,14 @@ impl Wording<'_> {
         is_all_held || !may_be_its_own
     }
 
-    /// Those that write, and those that read what is written. If they are many, only those about the damaged tables.
-    pub(super) fn statements(
+    /// The places of the events that write, and of those that read what is written. If they are many, only those about the
+    /// damaged tables. The fault has `caught` the one at that place.
+    fn that_matter(
         &self,
         Alarm { scene, damage, .. }: &Alarm,
         seen: &Observation,
-    ) -> Vec<Statement> {
-        let Some(caught) = seen.caught else { return Vec::new() };
+        caught: usize,
+    ) -> Vec<usize> {
         let (aimed, rehearsal) = (&seen.events[caught], &self.setting.rehearsal);
         let last_ns = seen.answers.iter().map(|it| it.at_ns).fold(aimed.at_ns, u64::max);
         let last_ns = if self.setting.waits_for_jobs { u64::MAX } else { last_ns };
@@ -165,6 +166,18 @@ impl Wording<'_> {
                     || it.statement.commits && ends_what_matters(it)
                     || it.act == Act::Callback)
         };
+        (0..seen.events.len()).filter(|place| *place != caught && matters(place)).collect()
+    }
+
+    /// Those of a scene that matter, around the one that was aimed at.
+    pub(super) fn statements(
+        &self,
+        alarm @ Alarm { scene, .. }: &Alarm,
+        seen: &Observation,
+    ) -> Vec<Statement> {
+        let Some(caught) = seen.caught else { return Vec::new() };
+        let (before, later): (Vec<_>, Vec<_>) =
+            self.that_matter(alarm, seen, caught).into_iter().partition(|place| *place < caught);
         let line = |is_rival, text: &str| Statement {
             request: usize::from(is_rival),
             text: clip(text, 2 * WIDTH),
@@ -181,11 +194,10 @@ impl Wording<'_> {
                 all.get(most).map(|it| line(it.request > 0, &format!("… and {} more", all.len() - most)));
             all.into_iter().take(most).chain(rest)
         };
-        let mut lines = said((0..caught).filter(matters).collect());
+        let mut lines = said(before);
         lines.drain(..lines.len().saturating_sub(CONTEXT));
-        let (meanwhile, after): (Vec<_>, Vec<_>) = (caught + 1..seen.events.len())
-            .filter(matters)
-            .partition(|it| seen.events[*it].at_ns < seen.released_ns);
+        let (meanwhile, after): (Vec<_>, Vec<_>) =
+            later.into_iter().partition(|it| seen.events[*it].at_ns < seen.released_ns);
         let (is_held, marked) =
             (seen.answers.len() > 1, |text: &str| Statement { is_marked: true, ..line(false, text) });
         lines.extend(

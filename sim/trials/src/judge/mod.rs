@@ -130,6 +130,15 @@ fn overlaps(one: &Change, other: &Change) -> bool {
     one.location == other.location && (own.is_empty() || others.is_empty() || !own.is_disjoint(&others))
 }
 
+/// The orderly restart that takes from memory what the fault of a scene does.
+fn restart_in(scene: &Scene) -> Option<Variation> {
+    match scene.kind {
+        SceneKind::Interruption(Fault::Kill) | SceneKind::Deploy(_) => Some(Variation::Restart),
+        SceneKind::PowerLoss(_) => Some(Variation::FullRestart),
+        _ => None,
+    }
+}
+
 /// Every order of the requests that has all but those which are `in_doubt`, the likeliest first.
 pub(crate) fn allowed(scene: &Scene, in_doubt: &[usize]) -> Vec<Order> {
     let all: &[&[usize]] =
@@ -318,12 +327,7 @@ impl<'a> Judge<'a> {
         let (scene, seen) = self.with_listed_ids(scene)?;
         let alarm = |flaw, damage| Ok(Some(Alarm { scene: scene.clone(), flaw, damage }));
         let mut shown = self.damage(seen, (orders, Depth::Shown), &is_shown)?;
-        let restart = match scene.kind {
-            SceneKind::Interruption(Fault::Kill) | SceneKind::Deploy(_) => Some(Variation::Restart),
-            SceneKind::PowerLoss(_) => Some(Variation::FullRestart),
-            _ => None,
-        };
-        if let Some(restart) = restart.filter(|_| !shown.changes.is_empty()) {
+        if let Some(restart) = restart_in(&scene).filter(|_| !shown.changes.is_empty()) {
             let lost = self.lost_in_any_restart(&scene, restart)?;
             shown = self.nearest(seen, (orders, Depth::Shown), &is_shown)?;
             if let Some(effect) = lost.filter(|_| shown.changes.is_empty()) {
@@ -347,8 +351,7 @@ impl<'a> Judge<'a> {
             return Ok(None);
         }
         // Only now are the masks complete.
-        let nothing = (&[Vec::new()][..], Depth::Shown);
-        let is_undone = self.nearest(seen, nothing, &is_shown)?.changes.is_empty();
+        let is_undone = self.nearest(seen, (&[Vec::new()], Depth::Shown), &is_shown)?.changes.is_empty();
         // A state between two orders differs from each in another table. The reads say which order is nearest.
         let differences = Vec::from_iter(first.from_each.iter().flat_map(|(_, changes)| changes));
         let was_stored = |it: &Change| is_stored(it) && differences.iter().any(|own| overlaps(own, it));
