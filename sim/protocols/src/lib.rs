@@ -6,7 +6,7 @@
 //! | module | what it holds |
 //! |---|---|
 //! | `protocol`, `row`, `table` | a name and a row for each protocol |
-//! | `postgres`, `mysql`, `redis`, `mongodb`, `http`, `nats`, `amqp`, `other` | a protocol's decoder, and a store's client and dump |
+//! | `postgres`, `mysql`, `redis`, `mongodb`, `http`, `nats`, `amqp`, `smtp`, `other` | a protocol's decoder, and a store's client and dump |
 //! | [`sqlite`] | a store that is a file |
 //! | `decoder`, `stream` | what a decoder is, and what it reads from |
 //! | [`talk`], `text` | a recorded connection as messages, and their words without secrets |
@@ -30,6 +30,7 @@ mod postgres;
 mod protocol;
 mod redis;
 mod row;
+mod smtp;
 mod sql;
 pub mod sqlite;
 mod statement;

@@ -24,4 +24,6 @@ pub enum Protocol {
     Mongodb,
     /// AMQP 0-9-1, that of RabbitMQ.
     Amqp,
+    /// That of mail.
+    Smtp,
 }

@@ -27,6 +27,7 @@ table! {
     Mysql => crate::mysql::ROW,
     Mongodb => crate::mongodb::ROW,
     Amqp => crate::amqp::ROW,
+    Smtp => crate::smtp::ROW,
 }
 
 impl Protocol {

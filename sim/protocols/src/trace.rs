@@ -269,7 +269,7 @@ impl Trace {
         self.last_asked.extend(login.as_ref().map(|_| (to, (connection, at_ns))));
         // Programs pass all sorts of things to each other over Unix sockets.
         let statement = statement.filter(|it| !it.is_opaque || matches!(dialed, Listener::Port(_)));
-        let Some(mut statement) = statement else {
+        let Some(statement) = statement else {
             // A body may come apart from its head.
             if let Some((key, call)) = self.key_in(write).zip(self.last_on(connection)) {
                 call.idempotency_key.get_or_insert(key);
@@ -289,9 +289,6 @@ impl Trace {
                 is_local: from == to,
                 login,
             });
-        }
-        if statement.is_opaque && bytes.ends_with(b"\r\n.\r\n") {
-            (statement.shape, statement.is_opaque) = ("a mail".to_owned(), false);
         }
         let event = self.event((from, at_ns), Act::Send, Peer::Server(to, dialed.clone()), statement);
         let idempotency_key = self.key_in(write);

@@ -16,7 +16,7 @@ const TURN: u8 = b'|';
 /// What follows this byte in a write was not kept.
 const GAP: u8 = b'^';
 
-const CONNECTIONS: [&[u8]; 11] = [
+const CONNECTIONS: [&[u8]; 12] = [
     b"POST /a?token=b HTTP/1.1\r\nCookie: a=b\r\nContent-Length: 2\r\n\r\n{}|\
       HTTP/1.1 200 OK\r\nTransfer-Encoding: chunked\r\n\r\n1\r\na\r\n||2\r\nb^c\r\n||0\r\n\r\n",
     b"GET / HTTP/1.1\r\n\r\n|HTTP/1.1 101 OK\r\nUpgrade: websocket\r\n\r\n\x81\x02hi|\x81\x81abcde",
@@ -32,6 +32,7 @@ const CONNECTIONS: [&[u8]; 11] = [
       D\0\0\0\x14\0\x01\0\0\0\x0a\0\x01\0\0\0\0\0\x02\0\x07C\0\0\0\x06S\0Z\0\0\0\x05I",
     b"AMQP\0\0\x09\x01\x01\0\x01\0\0\0\x0a\0\x3c\0\x28\0\0\0\x01q\0\xce\x03\0\x01\0\0\0\x01a\xce|\
       \x01\0\x01\0\0\0\x11\0\x3c\0\x3c\0........\0\0\x01q\xce\x08\0\0\0\0\0\0\xce",
+    b"|220 a\r\n|EHLO b\r\n|250-a\r\n250 b\r\n|AUTH PLAIN\r\n|334 \r\n|cHc=\r\n|235 a\r\n|DATA\r\n|354 a\r\n|a\r\n.\r\nBDAT 1 LAST\r\na",
     b"|INFO {}\r\n|SUB i 1\r\nHPUB a i 12 13\r\nNATS/1.0\r\n\r\nb\r\nPING\r\n|MSG i 1 1\r\nc\r\nPONG\r\n",
     b"|\x17\0\0\0\x0a9\0....12345678\0\xff\xff.\x02\0\xff\xff|\x04\0\0\x01\0\x82\0\0||\
       \x0e\0\0\0\x16DELETE FROM t|\x0c\0\0\x01\0\x07\0\0\0.......|\x05\0\0\0\x17\x07\0\0\0\x07\0\0\0\x03COMMIT",

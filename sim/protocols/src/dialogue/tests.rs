@@ -133,6 +133,24 @@ fn nats() -> Vec<Turn> {
     ]
 }
 
+fn smtp() -> Vec<Turn> {
+    let mail = "a mail [first] [commits]";
+    vec![
+        turn("", "", "220-mail\r\n220 ready\r\n"),
+        turn("ehlo api\r\n", "", "250-mail\r\n250 CHUNKING\r\n"),
+        turn("AUTH LOGIN\r\n", "", "334 VXNlcm5hbWU6\r\n"),
+        turn("+/9hcHA=\r\n", "", "235 ok\r\n"),
+        turn("MAIL FROM:<a@b>\r\nRCPT TO:<c@d>\r\nDATA\r\n", "", "250 ok\r\n250 ok\r\n354 go on\r\n"),
+        turn("Subject: a\r\n\r\n..\r\nDATA\r\nend.\r\n.\r\n", mail, "250 ok\r\n"),
+        turn("DATA\r\n", "", "503 no sender\r\n"),
+        turn("DATA\r\n", "", "354 go on\r\n"),
+        turn(".\r\n", mail, "250 ok\r\n"),
+        turn("BDAT 5\r\n\r\n.\r\n", "", "250 ok\r\n"),
+        turn("BDAT 2 LAST\r\nhi", mail, "250 ok\r\n"),
+        turn("QUIT\r\n", "", "221 bye\r\n"),
+    ]
+}
+
 fn play(turns: &[Turn], size: usize) -> Option<String> {
     let mut dialogue = Dialogue::default();
     for (sent, expected, reply) in turns {
@@ -153,7 +171,7 @@ fn each_statement_counts_once_however_its_bytes_are_cut() {
         assert_eq!(play(&mysql(), size).unwrap(), "app/shop/");
         assert_eq!(play(&redis(), size).unwrap(), "app//pw");
         assert_eq!(play(&mongodb(), size).unwrap(), "app/admin/");
-        assert_eq!([play(&http(), size), play(&nats(), size)], [None, None]);
+        assert_eq!([http(), nats(), smtp()].map(|turns| play(&turns, size)), [None, None, None]);
     }
 }
 
@@ -163,6 +181,9 @@ fn what_cannot_be_read_counts_by_round_trips() {
     let rest = [turn([0x16; 40], request, ""), turn("more", "", "reply"), turn("next", request, "")];
     assert_eq!(play(&rest, 100), None);
     assert_eq!(play(&[&[turn("", "", "220 mail\r\n")], &rest[..]].concat(), 100), None);
+    let upgrade = [&smtp()[..2], &[turn("STARTTLS\r\n", "", "220 go on\r\n")], &rest[..]].concat();
+    assert_eq!(play(&upgrade, 100), None);
+    assert_eq!(play(&[turn("", "", "220 files\r\n"), turn("USER app\r\n", request, "")], 100), None);
     assert_eq!(play(&[&[turn(&postgres()[0].0, "", "S")], &rest[..]].concat(), 100).unwrap(), "//");
 }
 
