@@ -4,7 +4,8 @@
     reason = "the fields are the keys of the file, which docs/load-scenarios.md describes"
 )]
 
-use serde::Deserialize;
+use chrono::{DateTime, Utc};
+use serde::{Deserialize, Deserializer};
 use serde_json::Value;
 use std::collections::BTreeMap;
 use std::fmt::Display;
@@ -47,7 +48,20 @@ pub struct Recording {
     /// Where the requests went.
     pub origin: Option<String>,
     /// When, in RFC 3339.
+    #[serde(default, deserialize_with = "in_utc")]
     pub date: Option<Spanned<String>>,
+}
+
+/// A time may have an offset, and TOML allows it without quotes.
+fn in_utc<'de, D: Deserializer<'de>>(deserializer: D) -> Result<Option<Spanned<String>>, D::Error> {
+    let value = Spanned::<toml::Value>::deserialize(deserializer)?;
+    let text = match value.get_ref() {
+        toml::Value::String(text) => text.clone(),
+        toml::Value::Datetime(time) => time.to_string(),
+        _ => String::new(),
+    };
+    let text = text.parse::<DateTime<Utc>>().map_or(text, |time| format!("{time:?}"));
+    Ok(Some(Spanned::new(value.span(), text)))
 }
 
 /// A file whose columns are values.
@@ -93,6 +107,8 @@ pub struct Part {
     pub base64: Option<Spanned<String>>,
     pub filename: Option<String>,
     pub content_type: Option<String>,
+    /// Its headers, in place of those that follow from the other keys.
+    pub head: Option<Spanned<String>>,
 }
 
 #[derive(Debug, Deserialize)]
@@ -110,6 +126,9 @@ pub struct Entry {
     pub method: Option<Spanned<String>>,
     #[serde(default)]
     pub headers: Texts,
+    /// The names of those whose letters are sent as one byte each.
+    #[serde(default)]
+    pub latin1_headers: Vec<String>,
     pub body: Option<Spanned<String>>,
     pub body_file: Option<Spanned<String>>,
     pub body_base64: Option<Spanned<String>>,
@@ -125,7 +144,15 @@ pub struct Entry {
     /// It is a message on a WebSocket, whose handshake has its path and its headers.
     #[serde(default)]
     pub websocket: bool,
-    /// Of such a message: a trial sends it again whenever it opens that socket.
+    /// Of a step: the number of the WebSocket that it is a message on. The first step with that number opens it.
+    pub socket: Option<Spanned<u64>>,
+    /// Of that first step: messages of the server that are no answers, each with its reply.
+    #[serde(default)]
+    pub heartbeats: BTreeMap<String, String>,
+    /// Of a later step: it closes the socket, and sends nothing.
+    #[serde(default)]
+    pub close: bool,
+    /// Of a message: a trial sends it again whenever it opens that socket.
     #[serde(default)]
     pub opening: bool,
     /// Of a recorded step: a reply with nothing but errors is no failure.

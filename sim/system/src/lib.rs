@@ -11,6 +11,7 @@
 //! | `known` | findings that are set aside, and the entries that reports offer |
 //! | `redaction` | the secrets that an export keeps back |
 //! | [`draft`] | a first file, for `seedstorm init` |
+//! | `own_secrets` | the secrets of a Compose file, which a system has while a visit is recorded |
 //! | `visit` | what `seedstorm record` does to a file, and to the secrets of its visit |
 //! | `driver` | one run of a system, from its start to its verdict, on either of the next two hosts |
 //! | `simulation` | simulated machines, and a system as a scenario; with the feature `sim` |
@@ -35,6 +36,8 @@ mod launcher;
 mod limits;
 mod operations;
 mod outputs;
+#[doc(hidden)]
+pub mod own_secrets;
 mod placeholders;
 #[cfg(feature = "sim")]
 mod preparation;

@@ -10,13 +10,15 @@ pub const REPLIES: &str = "SEEDSTORM_REPLIES";
 /// If it is set, it has a stand-in on each line, and a dry run is only to show whether those work. It ends at a step that
 /// sends one and fails, and does not begin again with empty disks.
 pub const ONLY_ONCE: &str = "SEEDSTORM_ONLY_ONCE";
+/// The extension of the file beside a visit that has a line `export NAME=value` for each secret without a stand-in.
+pub const SECRETS: &str = "secrets";
 pub(crate) const NO_FLOW: &str = "the file has no workload with kind = \"flows\", which says where a visit goes. Add one, with \
     protocol = \"http\", `machines` and `port`";
 /// Images come with these, so they are nobody's secret.
 const DEFAULTS: [&str; 8] = ["admin", "admin123", "changeme", "demo", "guest", "password", "secret", "test"];
 
-/// Of the first workload of flows: the end of its `kind`, and its `scenario` or `command` from the key on.
-fn places(text: &str) -> Option<(usize, Option<Range<usize>>)> {
+/// The first workload of flows, and the end of its `kind`.
+fn workload(text: &str) -> Option<(DeTable<'_>, usize)> {
     let file = DeTable::parse(text).ok()?;
     let all = file.get_ref().get("workload")?;
     let all = match all.get_ref() {
@@ -25,9 +27,26 @@ fn places(text: &str) -> Option<(usize, Option<Range<usize>>)> {
     };
     all.into_iter().filter_map(|it| it.get_ref().as_table()).find_map(|table| {
         let kind = table.get("kind").filter(|it| it.get_ref().as_str() == Some("flows"))?;
-        let source = table.iter().find(|it| ["scenario", "command"].contains(&it.0.get_ref().as_ref()));
-        Some((kind.span().end, source.map(|(key, value)| key.span().start..value.span().end)))
+        Some((table.clone(), kind.span().end))
     })
+}
+
+/// Of that workload: the end of its `kind`, and its `scenario` or `command` from the key on.
+fn places(text: &str) -> Option<(usize, Option<Range<usize>>)> {
+    let (table, kind_end) = workload(text)?;
+    let source = table.iter().find(|it| ["scenario", "command"].contains(&it.0.get_ref().as_ref()));
+    Some((kind_end, source.map(|(key, value)| key.span().start..value.span().end)))
+}
+
+/// The name of its visit.
+pub(crate) fn scenario(text: &str) -> Option<String> {
+    Some(workload(text)?.0.get("scenario")?.get_ref().as_str()?.to_owned())
+}
+
+/// The file with another `value` for a variable of that workload's `env`. `None` if it has no such variable.
+pub fn with_another_value(text: &str, name: &str, value: &str) -> Option<String> {
+    let place = workload(text)?.0.get("env")?.get_ref().as_table()?.get(name)?.span();
+    Some([&text[..place.start], &toml::Value::from(value).to_string(), &text[place.end..]].concat())
 }
 
 /// The file without the steps of its flow, which may be missing or broken.
@@ -55,6 +74,9 @@ pub fn with_the_visit(text: &str, name: &str, variables: &[&String]) -> Option<S
         None => [&text[..line_end(kind_end)], newline, &line, &text[line_end(kind_end)..]].concat(),
     };
     variables.iter().try_fold(text, |text, name| {
+        if let Some(changed) = with_another_value(&text, name, &format!("${{env:{name}}}")) {
+            return Some(changed);
+        }
         let entry = format!("{name} = \"${{env:{name}}}\"");
         let at = places(&text)?.0;
         let end = at + text[at..].find(['\r', '\n']).unwrap_or(text.len() - at);
@@ -66,12 +88,7 @@ pub fn with_the_visit(text: &str, name: &str, variables: &[&String]) -> Option<S
         };
         let header = text[at..].find("[workload.env]").map(|it| at + it + "[workload.env]".len());
         let in_a_table = header.map(|it| [&text[..it], newline, &entry, &text[it..]].concat());
-        let has_it = text[at..].contains(&entry);
-        [Some(dotted), inline(), in_a_table]
-            .into_iter()
-            .flatten()
-            .find(|it| places(it).is_some())
-            .or(has_it.then_some(text.clone()))
+        [Some(dotted), inline(), in_a_table].into_iter().flatten().find(|it| places(it).is_some())
     })
 }
 
@@ -105,6 +122,8 @@ mod tests {
                 "command = [\n 'pytest',\n]",
                 "env = { A = 'b' }",
                 "env.A = 'b'",
+                "env = { A = 'b', KEY = 'a stand-in' }",
+                "[workload.env]\nKEY = 'a stand-in'",
                 "[workload.env]\nA = 'b'",
             ] {
                 for newline in ["\n", "\r\n"] {

@@ -164,6 +164,8 @@ pub(crate) struct Schedules {
 #[serde(default)]
 pub struct Rehearsal {
     pub(crate) profiles: Vec<StepProfile>,
+    /// The messages that later ones need on a new WebSocket.
+    pub(crate) openings: BTreeSet<usize>,
     /// The shapes of the statements that need no request.
     pub(crate) background: BTreeSet<String>,
     /// What nearly every request changes, such as a log or the time of a session.

@@ -3,6 +3,7 @@
 use crate::Workload;
 use crate::spec::{Mistake, Protocol, WorkloadSpec};
 use seedstorm_load::Script;
+pub use seedstorm_load::Visitor;
 pub use seedstorm_load::connection::Failure;
 pub use seedstorm_load::walk::{Blank, Edit, MissingLinks, Replayed, Reply, Step, Walk};
 use std::num::NonZeroU16;

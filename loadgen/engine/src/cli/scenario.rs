@@ -4,7 +4,7 @@ use super::openapi::draft_openapi;
 use crate::ScenarioSource;
 use anyhow::Context;
 use seedstorm_console::{eprintln, print};
-use seedstorm_load_inputs::import::{Draft, Selection, from_curl, from_har, from_postman, read_input};
+use seedstorm_load_inputs::import::{Draft, Selection, from_curl, from_har_in, from_postman, read_input};
 use std::fmt;
 use std::path::{Path, PathBuf};
 
@@ -98,9 +98,12 @@ impl ScenarioCommand {
     /// If its source cannot be read or is invalid.
     pub fn draft(&self) -> anyhow::Result<Option<Draft>> {
         if let Some(path) = self.har.as_ref().or(self.postman.as_ref()) {
-            let import = if self.har.is_some() { from_har } else { from_postman };
             let text = read_input(path).with_context(|| format!("cannot read {}", path.display()))?;
-            return import(&text, &self.selection).with_context(|| path.display().to_string()).map(Some);
+            let draft = match self.har {
+                Some(_) => from_har_in(&text, &path.with_file_name(""), &self.selection),
+                None => from_postman(&text, &self.selection),
+            };
+            return draft.with_context(|| path.display().to_string()).map(Some);
         }
         if let Some(argument) = &self.curl {
             let path = Path::new(argument);

@@ -35,6 +35,13 @@ impl PartHead {
         );
         Self(head)
     }
+
+    /// `None` unless each of the lines is a header.
+    pub(crate) fn of_lines(text: &str) -> Option<Self> {
+        let lines = Vec::from_iter(text.lines());
+        let is_a_header = |line: &&str| line.contains(':') && !line.contains('\r');
+        (!lines.is_empty() && lines.iter().all(is_a_header)).then(|| Self(lines.join("\r\n")))
+    }
 }
 
 /// A `multipart/form-data` body.

@@ -116,7 +116,13 @@ impl<'a> Exchange<'a, '_> {
         let (mut followed, mut diverted_by) = (0, None);
         let answer = loop {
             let bytes = message.bytes(self.jar);
-            let answer = match self.connections.ask(&message.address.target, &bytes, now).await {
+            let target = &message.address.target;
+            let result = match &message.turn {
+                // The box keeps the future of a plain request small.
+                Some(turn) => Box::pin(self.connections.take_a_turn(turn, (target, &bytes), now)).await,
+                None => self.connections.ask(target, &bytes, now).await,
+            };
+            let answer = match result {
                 Ok(answer) => answer,
                 Err(Failure::Grpc(code)) if message.statuses.contains(&u16::from(code)) => {
                     let body = serde_json::json!({ "code": code, "message": self.connections.reason() });

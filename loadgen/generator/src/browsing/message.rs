@@ -1,7 +1,7 @@
 //! A request before it becomes bytes. Pure.
 
 use super::Jar;
-use crate::connection::{Address, Protocol};
+use crate::connection::{Address, Protocol, Turn};
 use reqwest::Url;
 use seedstorm_template::secrets::{Secrets, is_secret};
 use std::borrow::Cow;
@@ -24,6 +24,8 @@ pub(crate) struct Message<'a> {
     pub(crate) path: String,
     /// The other headers, each with its line end.
     lines: String,
+    /// The names of those whose letters are sent as one byte each.
+    pub(crate) latin1_headers: &'a [String],
     /// Those that were given as a header; a jar's join them.
     cookies: String,
     pub(crate) body: Option<Cow<'a, [u8]>>,
@@ -31,6 +33,8 @@ pub(crate) struct Message<'a> {
     pub(crate) statuses: &'a [u16],
     /// Which user of a recording sends it.
     pub(crate) recorded_user: Option<usize>,
+    /// What it does in the session of a WebSocket.
+    pub(crate) turn: Option<Cow<'a, Turn>>,
 }
 
 impl<'a> Message<'a> {
@@ -44,10 +48,12 @@ impl<'a> Message<'a> {
             host: None,
             path,
             lines,
+            latin1_headers: &[],
             cookies,
             body: None,
             statuses: &[],
             recorded_user: None,
+            turn: None,
         }
     }
 
@@ -138,9 +144,10 @@ impl<'a> Message<'a> {
     pub(crate) fn bytes(&self, jar: &Jar) -> Vec<u8> {
         let body = self.body.as_deref().unwrap_or_default();
         let mut out = Vec::with_capacity(256 + self.path.len() + self.lines.len() + body.len());
-        for part in [self.method, " ", &self.path, " HTTP/1.1\r\nhost: ", self.host(), "\r\n", &self.lines] {
+        for part in [self.method, " ", &self.path, " HTTP/1.1\r\nhost: ", self.host(), "\r\n"] {
             out.extend_from_slice(part.as_bytes());
         }
+        self.write_headers(&mut out);
         let mut cookies = self.cookies.clone();
         jar.each_for(self, |name, value| {
             // What the server has set by now replaces what was recorded.
@@ -160,6 +167,20 @@ impl<'a> Message<'a> {
         out.extend_from_slice(b"\r\n");
         out.extend_from_slice(body);
         out
+    }
+
+    fn write_headers(&self, out: &mut Vec<u8>) {
+        if self.latin1_headers.is_empty() {
+            return out.extend_from_slice(self.lines.as_bytes());
+        }
+        for line in self.lines.split_inclusive('\n') {
+            let is_named =
+                |name: &String| line.split_once(':').is_some_and(|(own, _)| own.eq_ignore_ascii_case(name));
+            let bytes: Option<Vec<u8>> = line.chars().map(|letter| u8::try_from(letter).ok()).collect();
+            out.extend(
+                bytes.filter(|_| self.latin1_headers.iter().any(is_named)).unwrap_or_else(|| line.into()),
+            );
+        }
     }
 
     fn host(&self) -> &str {

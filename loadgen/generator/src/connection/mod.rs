@@ -19,6 +19,7 @@
 //! | `fields`, `request`, `answer`, `coding` | the parts of messages: pure |
 //! | `events` | when the server-sent events of an answer come |
 //! | `failure`, `problem` | why a request counts as failed: its class, and the words |
+//! | `session` | a WebSocket that lasts for several steps of a flow |
 //! | `http1`, `http2`, `grpc`, `websocket` | one attempt at a request, in each protocol |
 
 use futures::future::{BoxFuture, Either, select};
@@ -45,6 +46,7 @@ mod network;
 mod pool;
 mod problem;
 mod request;
+mod session;
 mod stream;
 mod tls;
 mod websocket;
@@ -58,6 +60,7 @@ pub(crate) use grpc::status as grpc_status;
 pub use http1::read_answer;
 pub(crate) use http1::{Overheard, overhear};
 pub use network::{Network, Socket};
+pub(crate) use session::{Action, Heartbeat, Sessions, Turn};
 
 use problem::{Problem, Retry};
 use stream::Stream;
@@ -114,6 +117,7 @@ struct Progress {
 pub struct Connections {
     /// The oldest first.
     kept: Vec<Kept>,
+    pub(crate) sessions: Sessions,
     request_timeout: Duration,
     /// One for all requests, but for those on a [`Network`].
     timer: Option<Pin<Box<Sleep>>>,
@@ -134,6 +138,7 @@ impl Connections {
         let (kept, timer, progress, reason, most_events, trace_id, spans) = Default::default();
         Self {
             kept,
+            sessions: Sessions::default(),
             request_timeout,
             timer,
             progress,
@@ -176,13 +181,16 @@ impl Connections {
         std::mem::replace(&mut self.request_timeout, timeout)
     }
 
-    /// The next request opens a connection of its own.
+    /// The next request opens a connection of its own, unless it belongs to a session.
     pub(crate) fn hang_up(&mut self) {
         self.kept.clear();
     }
 
-    /// Whether another message may come on the WebSocket that is kept to `target`.
-    pub(crate) fn can_receive(&self, target: &Target) -> bool {
+    /// Whether another message may come on the WebSocket of a session, or else on the one that is kept to `target`.
+    pub(crate) fn can_receive(&self, target: &Target, turn: Option<&Turn>) -> bool {
+        if let Some(turn) = turn {
+            return self.sessions.can_receive(turn.session);
+        }
         let kept = self.kept.iter().find(|kept| kept.target == *target);
         kept.and_then(|kept| kept.socket.as_ref()).is_some_and(websocket::Socket::can_receive)
     }
@@ -209,20 +217,33 @@ impl Connections {
         self.progress.events.most = self.most_events;
         let (place, traced) = (self.place(target), self.traced(request));
         let request = traced.as_deref().unwrap_or(request);
-        let timeout = self.request_timeout;
         let result = {
             let work = pin!(self.kept[place].ask(request, &mut self.progress));
-            match target.network() {
-                Some(network) => match select(work, network.sleep(timeout)).await {
-                    Either::Left((result, _)) => Some(result),
-                    Either::Right(_) => None,
-                },
-                None => {
-                    let timer = self.timer.get_or_insert_with(|| Box::pin(tokio::time::sleep(timeout)));
-                    until(timer, now + timeout, work).await
-                }
-            }
+            in_time(&mut self.timer, target, (now, self.request_timeout), work).await
         };
+        self.conclude(result)
+    }
+
+    /// The same for a step in the session of a WebSocket.
+    pub(crate) async fn take_a_turn(
+        &mut self,
+        turn: &Turn,
+        (target, request): (&Target, &[u8]),
+        now: Instant,
+    ) -> Result<Answer, Failure> {
+        (self.progress, self.reason) = (Progress::default(), None);
+        let traced = self.traced(request);
+        let request = traced.as_deref().unwrap_or(request);
+        let result = {
+            let work = pin!(self.sessions.ask(turn, (target, request), &mut self.progress));
+            in_time(&mut self.timer, target, (now, self.request_timeout), work).await
+        };
+        self.conclude(result)
+    }
+
+    /// There is no `result` if the time was up.
+    fn conclude(&mut self, result: Option<Result<Answer, Problem>>) -> Result<Answer, Failure> {
+        let timeout = self.request_timeout;
         let problem = match result {
             Some(Ok(answer)) if self.lacks_events(&answer) => {
                 Problem::new(Failure::Unexpected, "the answer has no server-sent event")
@@ -311,6 +332,25 @@ fn ask_by_library<'a>(
         Protocol::Http => Box::pin(http2::ask(seat, target, request, progress)),
         Protocol::Grpc => Box::pin(grpc::ask(seat, target, request, progress)),
         Protocol::WebSocket => Box::pin(websocket::ask(socket, target, request, progress)),
+    }
+}
+
+/// What `work` comes to, or `None` if it takes longer than the `timeout` on the clock of its target.
+async fn in_time<T>(
+    timer: &mut Option<Pin<Box<Sleep>>>,
+    target: &Target,
+    (now, timeout): (Instant, Duration),
+    work: Pin<&mut impl Future<Output = T>>,
+) -> Option<T> {
+    match target.network() {
+        Some(network) => match select(work, network.sleep(timeout)).await {
+            Either::Left((result, _)) => Some(result),
+            Either::Right(_) => None,
+        },
+        None => {
+            until(timer.get_or_insert_with(|| Box::pin(tokio::time::sleep(timeout))), now + timeout, work)
+                .await
+        }
     }
 }
 

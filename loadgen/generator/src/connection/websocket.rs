@@ -6,12 +6,15 @@ use super::failure::Failure;
 use super::fields::{self, is};
 use super::problem::Problem;
 use super::request::{Parts, without_secrets};
+use super::session::Heartbeat;
 use super::stream::Stream;
 use super::{BODY_BYTES_MAX, Progress};
 use bytes::Bytes;
 use futures::future::{AbortHandle, Abortable};
+use futures::lock::Mutex;
 use futures::stream::{SplitSink, SplitStream};
 use futures::{FutureExt, SinkExt, StreamExt};
+use std::sync::Arc;
 use tokio::sync::broadcast::{self, error::RecvError};
 use tokio_tungstenite::tungstenite::client::IntoClientRequest;
 use tokio_tungstenite::tungstenite::protocol::WebSocketConfig;
@@ -32,19 +35,21 @@ const LEFT_OUT: [&str; 6] = [
     "sec-websocket-extensions",
 ];
 
+type Sink = Arc<Mutex<SplitSink<WebSocketStream<Stream>, Message>>>;
+
 /// An open WebSocket of one user.
 pub(super) struct Socket {
     /// The path and headers that it was opened with.
     opened_with: Vec<u8>,
     /// The headers of the handshake's answer, for the first request.
     lines: Bytes,
-    sink: SplitSink<WebSocketStream<Stream>, Message>,
+    sink: Sink,
     messages: broadcast::Receiver<Result<Bytes, Problem>>,
     /// Reads between requests too, or pings would go unanswered.
     listener: AbortHandle,
 }
 
-/// One attempt.
+/// One attempt at a request that belongs to no session. It goes over the socket that is `kept`, if that was opened alike.
 pub(super) async fn ask(
     kept: &mut Option<Socket>,
     target: &Target,
@@ -52,58 +57,73 @@ pub(super) async fn ask(
     progress: &mut Progress,
 ) -> Result<Answer, Problem> {
     let parts = Parts::of(request);
-    let mut opened_with = [parts.path, b"\n"].concat();
-    for (name, value) in fields::fields(parts.lines).filter(|(name, _)| is_for_handshake(name)) {
-        fields::push(&mut opened_with, name, value);
-    }
-    let only_waits = parts.body.is_empty();
-    let usable = kept.take().filter(|socket| {
-        let is_open = if only_waits { socket.can_receive() } else { !socket.listener.is_aborted() };
-        is_open && socket.opened_with == opened_with
-    });
+    let usable =
+        kept.take().filter(|socket| socket.is_open_for(&parts) && socket.opened_with == identity(&parts));
     let mut socket = match usable {
         Some(socket) => socket,
-        None => match Socket::open(target, &parts, opened_with).await? {
+        None => match Socket::open(target, &parts, Vec::new()).await? {
             Ok(socket) => socket,
             Err(refusal) => return Ok(refusal),
         },
     };
-    progress.sent = true;
-    if !only_waits {
-        // What came before the message cannot be the answer to it.
-        socket.messages = socket.messages.resubscribe();
-        socket.sink.send(message(&parts)).await.map_err(problem)?;
-    }
-    if fields::values(parts.lines, "prefer").any(|value| is(value, "respond-async")) {
-        *kept = Some(socket);
-        return Ok(Answer::new(202, ""));
-    }
-    let body = loop {
-        match socket.messages.recv().await {
-            Ok(Ok(body)) => break body,
-            Ok(Err(problem)) => {
-                return Err(Problem { reason: without_secrets(&problem.reason, &parts), ..problem });
-            }
-            Err(RecvError::Lagged(_)) => {}
-            Err(RecvError::Closed) => return Err(problem(Error::ConnectionClosed)),
-        }
-    };
-    let answer = Answer { lines: std::mem::take(&mut socket.lines), ..Answer::new(200, body) };
+    let answer = socket.exchange(&parts, progress).await?;
     *kept = Some(socket);
     Ok(answer)
 }
 
+/// The path and the headers of a handshake. Each request has a trace of its own, which asks for no other socket.
+fn identity(parts: &Parts<'_>) -> Vec<u8> {
+    let mut all = [parts.path, b"\n"].concat();
+    let headers =
+        fields::fields(parts.lines).filter(|(name, _)| is_for_handshake(name) && !is(name, "traceparent"));
+    headers.for_each(|(name, value)| fields::push(&mut all, name, value));
+    all
+}
+
 impl Socket {
+    /// A request without a body only waits, so a message that has come before the end will do.
+    pub(super) fn is_open_for(&self, parts: &Parts<'_>) -> bool {
+        if parts.body.is_empty() { self.can_receive() } else { !self.listener.is_aborted() }
+    }
+
+    /// Sends the body of a request, and takes the next message unless the request prefers not to wait.
+    pub(super) async fn exchange(
+        &mut self,
+        parts: &Parts<'_>,
+        progress: &mut Progress,
+    ) -> Result<Answer, Problem> {
+        progress.sent = true;
+        if !parts.body.is_empty() {
+            // What came before the message cannot be the answer to it.
+            self.messages = self.messages.resubscribe();
+            self.sink.lock().await.send(message(parts)).await.map_err(problem)?;
+        }
+        if fields::values(parts.lines, "prefer").any(|value| is(value, "respond-async")) {
+            return Ok(Answer::new(202, ""));
+        }
+        let body = loop {
+            match self.messages.recv().await {
+                Ok(Ok(body)) => break body,
+                Ok(Err(problem)) => {
+                    return Err(Problem { reason: without_secrets(&problem.reason, parts), ..problem });
+                }
+                Err(RecvError::Lagged(_)) => {}
+                Err(RecvError::Closed) => return Err(problem(Error::ConnectionClosed)),
+            }
+        };
+        Ok(Answer { lines: std::mem::take(&mut self.lines), ..Answer::new(200, body) })
+    }
+
     pub(super) fn can_receive(&self) -> bool {
         // The last that a listener leaves behind is why it ended.
         !self.listener.is_aborted() || self.messages.len() > 1
     }
 
     /// The socket, or the answer with which the server refused it.
-    async fn open(
+    pub(super) async fn open(
         target: &Target,
         parts: &Parts<'_>,
-        opened_with: Vec<u8>,
+        heartbeats: Vec<Heartbeat>,
     ) -> Result<Result<Self, Answer>, Problem> {
         let (ours, ()) =
             parts.head(if target.wire.tls { "wss" } else { "ws" }, is_for_handshake)?.into_parts();
@@ -137,31 +157,34 @@ impl Socket {
             Err(error) => return Err(problem(error).before_sending()),
         };
         let (sink, source) = socket.split();
+        let sink = Arc::new(Mutex::new(sink));
         let (sender, messages) = broadcast::channel(WAITING_MAX);
         let (listener, registration) = AbortHandle::new_pair();
-        let task = Abortable::new(listen(source, sender, listener.clone()), registration).map(drop);
+        let listen = listen(source, sender, listener.clone(), (heartbeats, sink.clone()));
+        let task = Abortable::new(listen, registration).map(drop);
         match target.network() {
             Some(network) => network.spawn(task.boxed()),
             None => drop(tokio::spawn(task)),
         }
         let lines = fields::written(response.headers()).into();
-        Ok(Ok(Self { opened_with, lines, sink, messages, listener }))
+        Ok(Ok(Self { opened_with: identity(parts), lines, sink, messages, listener }))
     }
 }
 
 impl Drop for Socket {
     fn drop(&mut self) {
         // Servers log an error for a socket that ends without a close frame.
-        let _said = self.sink.close().now_or_never();
+        let _said = self.sink.try_lock().and_then(|mut sink| sink.close().now_or_never());
         self.listener.abort();
     }
 }
 
-/// Passes messages on, and at last why there are no more. tungstenite answers pings as it reads.
+/// Passes messages on, and at last why there are no more. It answers heartbeats, and tungstenite pings.
 async fn listen(
     mut source: SplitStream<WebSocketStream<Stream>>,
     messages: broadcast::Sender<Result<Bytes, Problem>>,
     own: AbortHandle,
+    (heartbeats, sink): (Vec<Heartbeat>, Sink),
 ) {
     let end = loop {
         match source.next().await.unwrap_or(Err(Error::ConnectionClosed)) {
@@ -173,7 +196,13 @@ async fn listen(
                 break Problem::new(Failure::Transport, reason.trim_end());
             }
             Ok(message @ (Message::Text(_) | Message::Binary(_))) => {
-                drop(messages.send(Ok(message.into_data())));
+                let text = message.to_text().ok();
+                match heartbeats.iter().find_map(|heartbeat| heartbeat.reply_to(text?)) {
+                    Some(reply) if reply.is_empty() => {}
+                    // If the socket is broken, the next read says why.
+                    Some(reply) => drop(sink.lock().await.send(Message::text(reply)).await),
+                    None => drop(messages.send(Ok(message.into_data()))),
+                }
                 // One read may bring more messages than are kept, and a user may be waiting for one of them.
                 if messages.len() > WAITING_MAX / 4 {
                     tokio::task::yield_now().await;

@@ -13,14 +13,19 @@ use toml::Spanned;
 const FORM: &str = "application/x-www-form-urlencoded";
 /// What is encoded in the name and the value of a field.
 const ENCODED: &AsciiSet = &NON_ALPHANUMERIC.remove(b'-').remove(b'_').remove(b'.').remove(b'~');
+/// The same as the URL standard has it for forms, which then writes a space as `+`.
+const ENCODED_BY_BROWSERS: &AsciiSet = &ENCODED.add(b'~').remove(b'*').remove(b' ');
 
 #[derive(Debug)]
 pub(super) enum Body {
     Text(Template),
     /// With the media type that its name suggests.
     File(Vec<u8>, &'static str),
-    /// Each name with its value.
-    Form(Vec<[Template; 2]>),
+    /// Each name with its value. A recorded form is encoded as browsers do it.
+    Form {
+        fields: Vec<[Template; 2]>,
+        is_recorded: bool,
+    },
     Multipart(Vec<Part>),
 }
 
@@ -29,6 +34,7 @@ pub(super) struct Part {
     name: Template,
     filename: Option<String>,
     content_type: Option<String>,
+    head: Option<PartHead>,
     contents: Contents,
 }
 
@@ -58,9 +64,12 @@ impl Body {
                 Self::File(read(file, setting)?, media_type(file.get_ref().as_ref()))
             }
             (None, None, Some(fields), None) => {
-                let fields =
-                    fields.iter().map(|(name, value)| Ok([field_name(name, value)?, names.template(value)?]));
-                Self::Form(fields.collect::<Result<_, Fault>>()?)
+                let mut fields = Vec::from_iter(fields);
+                fields.sort_by_key(|(_, value)| value.span().start);
+                let fields = fields
+                    .into_iter()
+                    .map(|(name, value)| Ok([field_name(name, value)?, names.template(value)?]));
+                Self::Form { fields: fields.collect::<Result<_, Fault>>()?, is_recorded: setting.is_recorded }
             }
             (None, None, None, Some(parts)) => {
                 let named = |one: &file::Part| part(one, field_name(one.name.get_ref(), &one.name)?, setting);
@@ -77,7 +86,7 @@ impl Body {
         match self {
             Self::Text(text) => vec![text],
             Self::File(..) => Vec::new(),
-            Self::Form(fields) => fields.iter().flatten().collect(),
+            Self::Form { fields, .. } => fields.iter().flatten().collect(),
             Self::Multipart(parts) => {
                 let texts = parts.iter().filter_map(|part| match &part.contents {
                     Contents::Text(text) => Some(text),
@@ -90,7 +99,7 @@ impl Body {
 
     /// Whether its own content type replaces a header, which may be one that all requests share.
     pub(super) fn overrides(&self, is_shared: bool) -> bool {
-        matches!(self, Self::Multipart(_)) || (is_shared && matches!(self, Self::Form(_)))
+        matches!(self, Self::Multipart(_)) || (is_shared && matches!(self, Self::Form { .. }))
     }
 
     /// Gives a message this body, and its type unless it has one. `content_type` is in small letters.
@@ -110,17 +119,20 @@ impl Body {
                 (written(text, place(content_type)).into_bytes().into(), "application/json".into())
             }
             Self::File(bytes, media_type) => (bytes.into(), (*media_type).into()),
-            Self::Form(fields) => {
-                let mut encoded =
-                    |text| utf8_percent_encode(&written(text, Place::Plain), ENCODED).to_string();
+            Self::Form { fields, is_recorded } => {
+                let set = if *is_recorded { ENCODED_BY_BROWSERS } else { ENCODED };
+                let mut encoded = |text| {
+                    utf8_percent_encode(&written(text, Place::Plain), set).to_string().replace(' ', "+")
+                };
                 let pairs = fields.iter().map(|[name, value]| encoded(name) + "=" + &encoded(value));
                 (pairs.collect::<Vec<_>>().join("&").into_bytes().into(), FORM.into())
             }
             Self::Multipart(parts) => {
                 let mut body = Multipart::default();
-                for Part { name, filename, content_type, contents } in parts {
+                for Part { name, filename, content_type, head, contents } in parts {
                     let name = written(name, Place::Plain);
-                    let head = &PartHead::new(&name, filename.as_deref(), content_type.as_deref());
+                    let usual = || PartHead::new(&name, filename.as_deref(), content_type.as_deref());
+                    let head = &head.clone().unwrap_or_else(usual);
                     match contents {
                         Contents::Text(text) => body.add(head, written(text, Place::Plain).as_bytes()),
                         Contents::File(bytes) => body.add(head, bytes),
@@ -166,8 +178,14 @@ fn part(part: &file::Part, name: Template, setting: &Setting<'_>) -> Result<Part
         name,
         filename: filename.map(str::to_owned),
         content_type: part.content_type.clone(),
+        head: part.head.as_ref().map(head).transpose()?,
         contents,
     })
+}
+
+fn head(lines: &Spanned<String>) -> Result<PartHead, Fault> {
+    PartHead::of_lines(lines.get_ref())
+        .ok_or_else(|| Fault::at(lines, "each line of a `head` is `Name: value`"))
 }
 
 fn decoded(text: &Spanned<String>) -> Result<Vec<u8>, Fault> {

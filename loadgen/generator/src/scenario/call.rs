@@ -7,10 +7,11 @@ use super::file::{Entry, Fault, Texts};
 use super::names::Names;
 use super::wait::Wait;
 use crate::browsing::{Message, Redirects, Refusal, Router, basic_auth, shown_path};
-use crate::connection::{Failure, SCHEMES};
+use crate::connection::{Failure, SCHEMES, Turn};
 use http::Method;
 use http::header::{COOKIE, HOST, HeaderMap, HeaderName, HeaderValue};
 use seedstorm_template::{Context, Place, Template};
+use std::borrow::Cow;
 use std::collections::BTreeMap;
 use std::hash::{BuildHasher, BuildHasherDefault, DefaultHasher};
 use std::ops::RangeInclusive;
@@ -20,6 +21,9 @@ use toml::Spanned;
 
 /// Headers that follow from the body and the protocol.
 const OWN_HEADERS: [&str; 3] = ["content-length", "transfer-encoding", "expect"];
+/// With these and `sec-fetch-*`, a browser says how it has come to a page. The same user then reads the same page.
+const OF_A_NAVIGATION: [&str; 5] =
+    ["referer", "cache-control", "pragma", "priority", "upgrade-insecure-requests"];
 /// Most that a weight or a repetition may be.
 const COUNT_MAX: u64 = 1_000_000;
 /// Longest pause or wait.
@@ -59,6 +63,7 @@ pub(super) struct Call {
     /// The path is not below the target's, and may name another server.
     is_url: bool,
     headers: BTreeMap<String, Header>,
+    latin1_headers: Vec<String>,
     basic_auth: Option<[Template; 2]>,
     body: Option<Body>,
     pub(super) redirects: Redirects,
@@ -75,6 +80,8 @@ pub(super) struct Call {
     pub(super) uses: Vec<usize>,
     /// It is a message on a WebSocket of the server that its path leads to.
     pub(super) is_on_a_socket: bool,
+    /// What it does in the session of that socket, if it belongs to one.
+    pub(super) turn: Option<Turn>,
     pub(super) is_opening: bool,
     /// The name of a field has what looks like a placeholder, and is sent as it stands.
     pub(super) has_an_unfilled_name: bool,
@@ -127,6 +134,7 @@ impl Call {
             path,
             is_url: !entry.path.get_ref().starts_with('/'),
             headers,
+            latin1_headers: entry.latin1_headers.clone(),
             basic_auth: basic_auth.transpose()?,
             body,
             redirects: match entry.follow_redirects {
@@ -140,7 +148,8 @@ impl Call {
             conditions: Condition::all(entry, names, &is_known)?,
             wait: Wait::new(entry)?,
             uses: Vec::new(),
-            is_on_a_socket: entry.websocket,
+            is_on_a_socket: entry.websocket || entry.socket.is_some(),
+            turn: None,
             is_opening: entry.opening,
             has_an_unfilled_name: has_an_unfilled_name(entry),
             recorded_user: user.map(|it| it as usize - 1),
@@ -173,8 +182,9 @@ impl Call {
 
     /// The same for two requests that one user sends with the same headers.
     pub(super) fn sender(&self) -> u64 {
-        // A browser names the page that it comes from, which changes no reply.
-        let headers = Vec::from_iter(self.headers.iter().filter(|(name, _)| *name != "referer"));
+        let tells_the_sender =
+            |name: &str| !name.starts_with("sec-fetch-") && !OF_A_NAVIGATION.contains(&name);
+        let headers = Vec::from_iter(self.headers.iter().filter(|(name, _)| tells_the_sender(name)));
         BuildHasherDefault::<DefaultHasher>::new()
             .hash_one(format!("{:?}", (headers, &self.basic_auth, &self.recorded_user)))
     }
@@ -201,6 +211,8 @@ impl Call {
     ) -> Result<Message<'a>, Refusal> {
         let mut message = Message::new(&self.method, router.address(context.counter));
         message.statuses = &self.expected.statuses;
+        message.latin1_headers = &self.latin1_headers;
+        message.turn = self.turn.as_ref().map(Cow::Borrowed);
         message.recorded_user = self.recorded_user;
         let mut text = String::new();
         if self.is_url {
@@ -323,6 +335,9 @@ fn check_step_keys(entry: &Entry, when: When) -> Result<(), Fault> {
         ("wait", entry.wait.is_some()),
         ("user", entry.user.is_some()),
         ("opening", entry.opening),
+        ("socket", entry.socket.is_some()),
+        ("heartbeats", !entry.heartbeats.is_empty()),
+        ("close", entry.close),
     ];
     match keys.into_iter().find(|(_, is_given)| *is_given && when != When::Flow) {
         Some((key, _)) => {

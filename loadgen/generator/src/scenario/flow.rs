@@ -4,6 +4,7 @@ use super::call::{Call, Setting, When, bounded};
 use super::file::{self, Fault};
 use super::order::{Known, in_order};
 use super::session::Session;
+use super::sockets;
 use super::visit::{Memory, Visit};
 use crate::browsing::{Exchange, Jar, Message, Refusal, Witness};
 use crate::connection::{Answer, Connections, Failure};
@@ -54,6 +55,7 @@ impl Flow {
         }
         let first = load.len();
         load.extend(in_order(steps, When::Flow, setting, &mut known.clone())?);
+        sockets::assign_turns(steps, &mut load[first..], first)?;
         Ok(Self {
             name: name.clone(),
             weight: bounded(weight.as_ref())?,
@@ -79,8 +81,21 @@ impl Flow {
         }
     }
 
-    /// Sends the steps until one fails. `first_kind` is that of the scenario's first request.
+    /// Sends the steps until one fails, and then closes the sockets that are no part of its login. `first_kind` is that of
+    /// the scenario's first request.
     pub(super) async fn serve<'a>(
+        &self,
+        user: (&'a Session, Visit<'a>),
+        (arrival, first_kind): (&mut impl Witness, usize),
+        connections: &mut Connections,
+        logins: &mut Logins,
+    ) {
+        self.send_the_steps(user, (arrival, first_kind), connections, logins).await;
+        let kept = if logins.0.contains_key(&(first_kind + self.steps.start)) { self.once } else { 0 };
+        connections.sessions.close(|session| (self.steps.start + kept..self.steps.end).contains(&session));
+    }
+
+    async fn send_the_steps<'a>(
         &self,
         (session, mut visit): (&'a Session, Visit<'a>),
         (arrival, first_kind): (&mut impl Witness, usize),
@@ -113,6 +128,8 @@ impl Flow {
                     Ok(()) => pause = Some(visit.draw(&call.think)),
                     // The service has forgotten the user, or sends it to a page where the step's check fails.
                     Err(Failure::Status(300..=399 | 401 | 403) | Failure::Unexpected) => return,
+                    // Its login may have opened the socket.
+                    Err(Failure::Connect | Failure::Transport) if call.turn.is_some() => return,
                     Err(_) => break 'steps,
                 }
             }

@@ -48,8 +48,7 @@ impl Scenario {
 
     pub(super) fn of_traffic(traffic: &[(u64, bool, Vec<u8>)]) -> Result<Self, LoadError> {
         let name = "the recorded traffic";
-        let replay = overheard::traffic(traffic, None)
-            .and_then(|it| Replay::of_traffic(it, &MissingLinks::new()))
+        let replay = Replay::of_traffic(overheard::traffic(traffic, None), &MissingLinks::new())
             .map_err(|error| invalid(name, error))?;
         Self::of_replay(name, replay, None, &Variables::new())
     }

@@ -6,6 +6,7 @@
 //! | `call`, `body` | one request |
 //! | `expected`, `extraction` | what counts as its success, and what is kept of its response |
 //! | `flow`, `condition`, `wait` | steps that one user sends in order, whether each is sent, and until when |
+//! | `sockets` | the steps that share a WebSocket |
 //! | `page` | the words of a page that was not expected |
 //! | `verify` | a number of the service that writes make grow |
 //! | `order` | which extracted values are there when |
@@ -40,6 +41,7 @@ mod overheard;
 mod page;
 mod script;
 mod session;
+mod sockets;
 mod source;
 mod verify;
 mod visit;

@@ -3,13 +3,10 @@
 use crate::LoadError;
 use crate::connection::{Answer, Overheard, overhear};
 use data_encoding::BASE64;
-use seedstorm_load_inputs::import::{ImportError, MissingLinks, Recheck, Replay, Traffic, is_asset_type};
+use seedstorm_load_inputs::import::{MissingLinks, Recheck, Replay, Traffic, is_asset_type};
 use serde_json::{Value, json};
 use std::collections::BTreeMap;
 use std::time::{Duration, UNIX_EPOCH};
-
-/// Of all bodies together, once they are decompressed.
-const BYTES_MAX: usize = 256 << 20;
 
 /// All that has passed between the ports of this host and a system.
 #[derive(Default)]
@@ -37,7 +34,7 @@ impl Capture {
         Capture { ports, ..Capture::default() }
     }
 
-    /// Adds the next bytes of a connection.
+    /// Adds the next bytes of a connection. Without any, that side has closed it.
     pub fn add(
         &mut self,
         (connection, port): (u64, u16),
@@ -53,16 +50,17 @@ impl Capture {
     pub fn scripts(&self) -> String {
         let is_a_script =
             |it: &Answer| it.headers("content-type").any(|it| it.windows(10).any(|it| it == b"javascript"));
-        let scripts = overhear(&self.chunks).0.into_iter().filter_map(|it| it.answer).filter(is_a_script);
+        let scripts =
+            overhear(&self.chunks, true).0.into_iter().filter_map(|it| it.answer).filter(is_a_script);
         scripts.map(|it| String::from_utf8_lossy(&it.decoded().unwrap_or_default()).into_owned()).collect()
     }
 
     /// With the `links` that a replay has shown.
     ///
     /// # Errors
-    /// If it has no request that is kept, or is too large.
+    /// If it has no request that is kept.
     pub fn visit(&self, links: &MissingLinks) -> Result<Recorded, LoadError> {
-        let replay = traffic(&self.chunks, Some(self)).and_then(|it| Replay::of_traffic(it, links));
+        let replay = Replay::of_traffic(traffic(&self.chunks, Some(self)), links);
         let Replay { text, mut provenance } =
             replay.map_err(|error| LoadError::Scenario(error.to_string()))?;
         provenance.values.retain(|name, _| text.contains(&format!("${{env:{name}}}")));
@@ -74,32 +72,35 @@ fn host(one: &Overheard) -> Option<String> {
     Some(String::from_utf8_lossy(one.request.as_ref()?.headers("host").next()?).into_owned())
 }
 
-pub(super) fn traffic(
-    chunks: &[(u64, bool, Vec<u8>)],
-    capture: Option<&Capture>,
-) -> Result<Traffic, ImportError> {
-    let (all, foreign) = overhear(chunks);
+pub(super) fn traffic(chunks: &[(u64, bool, Vec<u8>)], capture: Option<&Capture>) -> Traffic {
+    let (all, foreign) = overhear(chunks, capture.is_some());
     // All requests of a suite have reached the application, by whichever name.
     let usual = all.iter().find_map(host).unwrap_or("localhost".to_owned());
     let date_ms = |chunk: usize| capture.map_or(chunk as u64, |it| it.places[chunk].1);
     let (mut entries, mut bytes) = (Vec::new(), 0);
-    for one in &all {
+    let mut beyond_the_limit = 0;
+    for (place, one) in all.iter().enumerate() {
         let local = capture.map(|it| {
             let name = if usual.starts_with("127.0.0.1") { "127.0.0.1" } else { "localhost" };
             format!("{name}:{}", it.places[one.chunks[0]].0)
         });
-        entries.extend(entry(one, local.as_ref().unwrap_or(&usual), &date_ms, &mut bytes));
-        if bytes > BYTES_MAX {
-            return Err(ImportError::Invalid(format!(
-                "its bodies have more than {} MiB; send less",
-                BYTES_MAX >> 20
-            )));
+        let entry = entry(one, local.as_ref().unwrap_or(&usual), &date_ms, &mut bytes);
+        if bytes > Traffic::BYTES_MAX {
+            beyond_the_limit = all.len() - place;
+            break;
         }
+        entries.extend(entry);
     }
     // The times of a suite only give the order.
     entries.iter_mut().for_each(|it| it["_isTimed"] = capture.is_some().into());
     let ports = capture.map(|it| it.ports.clone()).unwrap_or_default();
-    Ok(Traffic { incomplete: all.len() - entries.len(), entries, foreign, ports })
+    Traffic {
+        incomplete: all.len() - entries.len() - beyond_the_limit,
+        beyond_the_limit,
+        entries,
+        foreign,
+        ports,
+    }
 }
 
 /// Adds the length of its bodies to `bytes`.
@@ -111,7 +112,7 @@ fn entry(one: &Overheard, host: &str, date_ms: &dyn Fn(usize) -> u64, bytes: &mu
     let sent = request.decoded().ok()?;
     let received = if is_asset_type(&media_type) { None } else { answer.decoded().ok() }.unwrap_or_default();
     *bytes += sent.len() + received.len();
-    let data = json!({"text": BASE64.encode(&sent), "encoding": "base64"});
+    let data = json!({"text": BASE64.encode(&sent), "encoding": "base64", "_isUnpacked": true});
     let content = json!({"text": String::from_utf8_lossy(&received), "mimeType": media_type});
     let messages = one.messages.iter().map(|it| {
         let data = if it.is_binary { BASE64.encode(&it.bytes) } else { String::from_utf8_lossy(&it.bytes).into() };
@@ -125,12 +126,21 @@ fn entry(one: &Overheard, host: &str, date_ms: &dyn Fn(usize) -> u64, bytes: &mu
         "request": {"method": one.method, "url": url, "headers": headers(request), "postData": data},
         "response": {"status": answer.status, "headers": headers(answer), "content": content},
         "_hasEnded": true,
+        "_closedAtMs": one.closed.map(date_ms),
         "_webSocketMessages": Vec::from_iter(messages),
     }))
 }
 
 fn headers(message: &Answer) -> Value {
-    let kept = message.fields().filter(|(name, _)| !name.eq_ignore_ascii_case(b"content-encoding"));
-    let text = String::from_utf8_lossy;
-    kept.map(|(name, value)| json!({"name": text(name), "value": text(value)})).collect()
+    let header = |(name, value): (&[u8], &[u8])| {
+        let name = String::from_utf8_lossy(name);
+        match str::from_utf8(value) {
+            Ok(value) => json!({"name": name, "value": value}),
+            Err(_) => {
+                let letters = String::from_iter(value.iter().copied().map(char::from));
+                json!({"name": name, "value": letters, "_isLatin1": true})
+            }
+        }
+    };
+    message.fields().map(header).collect()
 }

@@ -44,6 +44,8 @@ pub struct Visitor {
     pub(super) session: Session,
     pub(super) connections: Connections,
     pub(super) network: Arc<dyn Network>,
+    /// See [`Visitor::open_sockets_with`].
+    pub(super) openings: Vec<usize>,
 }
 
 /// The request with which a part has failed.
@@ -222,7 +224,7 @@ impl Visitor {
         let router = Router::new(Arc::new(client), vec![address]);
         let session = Session::new(run.scenario.clone(), router, &run.seed.to_string(), &run.token, run.seed);
         let session = session.sharing(run.commons.clone());
-        Self { run, session, connections: Connections::new(timeout), network }
+        Self { run, session, connections: Connections::new(timeout), network, openings: Vec::new() }
     }
 
     /// Requests for these ports of this host go to the `host:port` beside each.
@@ -260,7 +262,7 @@ impl Visitor {
     /// # Errors
     /// The first request that has failed, which ends it.
     pub async fn send(&mut self, part: usize, logins: &mut Logins) -> Result<(), Setback> {
-        let Self { run, session, connections, network } = self;
+        let Self { run, session, connections, network, .. } = self;
         let scenario = &*run.scenario;
         let mut log = Log {
             scenario,

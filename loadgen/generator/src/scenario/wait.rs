@@ -3,7 +3,7 @@
 use super::call::TIME_MAX;
 use super::file::{Entry, Fault};
 use crate::browsing::{Exchange, Fetched, Jar, Message, Redirects, Refusal, Witness};
-use crate::connection::{Answer, Failure, Protocol, grpc_status};
+use crate::connection::{Action, Answer, Failure, Protocol, grpc_status};
 use std::time::{Duration, Instant};
 use toml::Spanned;
 
@@ -72,7 +72,9 @@ impl Wait {
                     format!("no match within {:?}{last}", self.most),
                 ));
             }
-            if is_socket && !exchange.connections.can_receive(&message.address.target) {
+            if is_socket
+                && !exchange.connections.can_receive(&message.address.target, message.turn.as_deref())
+            {
                 return ends_with(Refusal::new(Failure::Transport, "the WebSocket ended before a match"));
             }
             if !arrival.think(if is_socket { Duration::ZERO } else { self.every.min(left()) }).await {
@@ -80,6 +82,7 @@ impl Wait {
             }
             if is_socket {
                 request.body = None;
+                request.turn.iter_mut().for_each(|turn| turn.to_mut().action = Action::Use);
             } else if message.address.target.network().is_some() {
                 // A simulated pause is exact, so it may end just as the server closes an idle connection.
                 exchange.connections.hang_up();

@@ -45,6 +45,9 @@ pub struct Step {
     pub user: usize,
     /// It is a message that the server does not answer, so its success acknowledges nothing.
     pub is_unanswered: bool,
+    /// The steps on one WebSocket have the same.
+    #[doc(hidden)]
+    pub session: Option<usize>,
     /// It is sent again until its reply matches.
     #[doc(hidden)]
     pub waits: bool,
@@ -122,22 +125,7 @@ impl Scenario {
         }
     }
 
-    /// What has to be said on a new socket before a step. A page may have opened it again and again, so the latest counts.
-    fn openings(&self, step: &Step) -> Vec<&Call> {
-        let (own, first) =
-            (self.call(step.call), step.flow.checked_sub(1).map_or(0, |it| self.flows[it].steps.start));
-        let is_alike = |it: &&Call| {
-            it.is_on_a_socket && (&it.path_shown, it.recorded_user) == (&own.path_shown, own.recorded_user)
-        };
-        let earlier = (self.setup.len() + first..step.call).rev().map(|it| self.call(it)).filter(is_alike);
-        let mut all = Vec::from_iter(
-            earlier.skip_while(|it| !it.is_opening && !own.is_opening).take_while(|it| it.is_opening),
-        );
-        all.reverse();
-        all
-    }
-
-    fn call(&self, number: usize) -> &Call {
+    pub(super) fn call(&self, number: usize) -> &Call {
         self.setup.get(number).unwrap_or_else(|| &self.load[number - self.setup.len()])
     }
 }
@@ -168,6 +156,7 @@ impl Script {
                     user: scenario.call(call).recorded_user.unwrap_or_default(),
                     gives: expected.extracted().collect(),
                     is_unanswered: scenario.call(call).is_unanswered(),
+                    session: scenario.call(call).turn.as_ref().map(|turn| turn.session),
                     waits: scenario.call(call).wait.is_some(),
                     think: *think.start(),
                     call,
@@ -287,9 +276,19 @@ impl Visitor {
         })
     }
 
+    /// From now on, it sends these steps first whenever it opens their socket for a later one.
+    pub fn open_sockets_with<'a>(&mut self, steps: impl IntoIterator<Item = &'a Step>) {
+        self.openings = steps.into_iter().map(|step| step.call).collect();
+    }
+
+    /// Closes all connections but the WebSockets of sessions.
+    pub fn hang_up(&mut self) {
+        self.connections.hang_up();
+    }
+
     /// Sends one step. `None` if it lacks a value, or its conditions do not hold.
     pub async fn take(&mut self, step: &Step, walk: &mut Walk, edit: &Edit) -> Option<Reply> {
-        let Self { session, connections, network, .. } = self;
+        let Self { session, connections, network, openings, .. } = self;
         let (scenario, call) = (&session.scenario, session.scenario.call(step.call));
         walk.values_for(step)?;
         let mut visit = walk.visit(step, session);
@@ -309,8 +308,13 @@ impl Visitor {
         let mut reply = Reply { sent: sent(&message), headers, ..Reply::default() };
         let mut jar = walk.jars.get(&step.flow).or(walk.jars.get(&COMMON)).cloned().unwrap_or_default();
         let mut exchange = Exchange { router: &session.router, connections, jar: &mut jar };
-        if call.is_on_a_socket && !exchange.connections.can_receive(&message.address.target) {
-            for opening in scenario.openings(step) {
+        let is_open = match &call.turn {
+            Some(turn) => exchange.connections.sessions.has(turn.session),
+            None => exchange.connections.can_receive(&message.address.target, None),
+        };
+        if call.is_on_a_socket && !is_open {
+            let first = scenario.setup.len() + flow.map_or(0, |flow| flow.steps.start);
+            for opening in scenario.openings(call, first..step.call, openings) {
                 let Ok(mut message) = session.message(opening, &mut visit) else { continue };
                 // If the socket is broken, the step itself shows that.
                 exchange.fetch(&mut message, Redirects::Never, Instant::now()).await;

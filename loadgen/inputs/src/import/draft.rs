@@ -83,6 +83,7 @@ pub(super) struct Step {
     pub(super) path: Text,
     /// By lower-case name.
     pub(super) headers: BTreeMap<String, Text>,
+    pub(super) latin1_headers: Vec<String>,
     pub(super) basic_auth: Option<(Text, Text)>,
     pub(super) body: Option<Body>,
     /// What stands for those names of its fields and parts that hold a token.
@@ -101,8 +102,11 @@ pub(super) struct Step {
 /// What makes a request a message on a WebSocket.
 #[derive(Clone, Debug, Default)]
 pub(super) struct Message {
-    /// It greets the server or subscribes, so the socket is of no use without it.
-    pub(super) is_opening: bool,
+    /// The number of its socket. The first message with that opens it.
+    pub(super) socket: usize,
+    /// Of that first one: each heartbeat of the server, with its reply.
+    pub(super) heartbeats: BTreeMap<String, String>,
+    pub(super) closes: bool,
     /// A pointer and a value by which its answer is told from other messages.
     pub(super) answer: Option<(String, Text)>,
 }
@@ -110,7 +114,7 @@ pub(super) struct Message {
 #[derive(Debug)]
 pub(super) enum Body {
     Text(Text),
-    Form(BTreeMap<String, Text>),
+    Form(Vec<(String, Text)>),
     Multipart(Vec<Part>),
     File(String),
     Bytes(Vec<u8>),
@@ -125,6 +129,8 @@ pub(super) struct Part<Value = Text> {
     pub(super) bytes: Option<Vec<u8>>,
     pub(super) filename: Option<String>,
     pub(super) content_type: Option<String>,
+    /// Its headers as they were, if they say more than the other fields do.
+    pub(super) head: Option<String>,
 }
 
 /// Where a value is in a response.
@@ -157,7 +163,7 @@ impl Step {
         all.extend(self.basic_auth.iter_mut().flat_map(|(user, password)| [user, password]));
         match &mut self.body {
             Some(Body::Text(text)) => all.push(text),
-            Some(Body::Form(fields)) => all.extend(fields.values_mut()),
+            Some(Body::Form(fields)) => all.extend(fields.iter_mut().map(|(_, value)| value)),
             Some(Body::Multipart(parts)) => all.extend(parts.iter_mut().flat_map(|part| &mut part.value)),
             Some(Body::File(_) | Body::Bytes(_)) | None => {}
         }
@@ -174,6 +180,9 @@ impl Step {
         lines.extend((self.user > 0).then(|| format!("user = {}", self.user + 1)));
         let own = self.headers.iter().filter(|(name, _)| !shared.contains_key(name.as_str()));
         lines.extend(own.map(|(name, value)| format!("headers.{} = {}", key(name), quoted(value))));
+        if !self.latin1_headers.is_empty() {
+            lines.push(format!("latin1_headers = {}", Value::from(&self.latin1_headers[..])));
+        }
         if let Some((user, password)) = &self.basic_auth {
             lines.push(format!(
                 "basic_auth = {{ user = {}, password = {} }}",
@@ -224,10 +233,19 @@ impl Message {
     /// Other messages may come before the one that a value is taken from.
     fn lines(&self, extracts: bool) -> impl Iterator<Item = String> {
         let wait = (extracts || self.answer.is_some()).then(|| "wait = \"10s\"".to_owned());
-        let opening = self.is_opening.then(|| "opening = true".to_owned());
+        let close = self.closes.then(|| "close = true".to_owned());
+        let heartbeats = self
+            .heartbeats
+            .iter()
+            .map(|(message, reply)| format!("heartbeats.{} = {}", quoted(message), quoted(reply)));
         let answer =
             self.answer.iter().map(|(at, value)| format!("json.{} = {}", key(at), value.as_a_check()));
-        ["websocket = true".to_owned()].into_iter().chain(opening).chain(answer).chain(wait)
+        [format!("socket = {}", self.socket)]
+            .into_iter()
+            .chain(heartbeats)
+            .chain(close)
+            .chain(answer)
+            .chain(wait)
     }
 }
 
@@ -249,6 +267,7 @@ impl Part {
             ("base64", self.bytes.as_ref().map(|bytes| BASE64.encode(bytes)).as_ref()),
             ("filename", self.filename.as_ref()),
             ("content_type", self.content_type.as_ref()),
+            ("head", self.head.as_ref()),
         ])
     }
 }

@@ -1,32 +1,18 @@
 //! The requests of a HAR file, as browsers and proxies save one.
 
+use super::assets::is_asset;
 use super::draft::{Body, FORM, Part, Purpose};
+use super::headers::{is_of_a_connection, is_undone, omission};
 use super::recording::{Exchange, Payload, Recording, Response, header, is_garbled, is_text};
 use super::text::component;
-use super::{Draft, ImportError, Selection, socket_io, websocket};
+use super::{Draft, ImportError, Selection, attachments, socket_io, websocket};
 use chrono::{DateTime, FixedOffset};
 use data_encoding::BASE64_MIME;
 use seedstorm_openapi::{VALUES_MAX, has_too_many_values, items};
 use serde_json::Value;
 use std::collections::{BTreeMap, BTreeSet};
+use std::path::Path;
 
-/// Headers that belong to the recorded browser, or to its cache.
-const DROPPED: [&str; 14] = [
-    ":",
-    "sec-",
-    "proxy-",
-    "if-none-match",
-    "if-modified-since",
-    "cache-control",
-    "pragma",
-    "priority",
-    "dnt",
-    "keep-alive",
-    "upgrade-insecure-requests",
-    "traceparent",
-    "tracestate",
-    "alt-used",
-];
 /// A replay would give up on an answer that streams for longer.
 const LONGEST_STREAM_MS: i64 = 30_000;
 /// A read that takes longer has waited for news.
@@ -34,44 +20,38 @@ const LONG_POLL_MS: f64 = 20_000.0;
 /// So has one that still runs when a write begins so much later. In a simulation, no work takes that long.
 const WOKEN_MS: i64 = 250;
 const WAITING: &str = "subscriptions, long polls and tunnels";
-const ASSET_KINDS: [&str; 6] = ["image", "script", "stylesheet", "font", "media", "manifest"];
-const ASSET_TYPES: [&str; 7] = ["image/", "font", "audio/", "video/", "text/css", "javascript", "/wasm"];
-const ASSET_ENDINGS: [&str; 16] = [
-    "js",
-    "mjs",
-    "css",
-    "map",
-    "png",
-    "jpg",
-    "jpeg",
-    "gif",
-    "webp",
-    "avif",
-    "svg",
-    "ico",
-    "woff",
-    "woff2",
-    "ttf",
-    "webmanifest",
-];
 
 /// Drafts a flow from the text of a HAR file.
 ///
 /// # Errors
 /// If it is not a HAR file, or has no request that is kept, or too many.
 pub fn from_har(text: &str, selection: &Selection) -> Result<Draft, ImportError> {
-    draft(text, selection, Purpose::Load)
+    draft(text, None, selection, Purpose::Load)
 }
 
-pub(super) fn draft(text: &str, selection: &Selection, purpose: Purpose) -> Result<Draft, ImportError> {
+/// The same for one whose bodies may be in files of their own, in this `folder`.
+///
+/// # Errors
+/// As [`from_har`], and if such a file cannot be read.
+pub fn from_har_in(text: &str, folder: &Path, selection: &Selection) -> Result<Draft, ImportError> {
+    draft(text, Some(folder), selection, Purpose::Load)
+}
+
+pub(super) fn draft(
+    text: &str,
+    folder: Option<&Path>,
+    selection: &Selection,
+    purpose: Purpose,
+) -> Result<Draft, ImportError> {
     let invalid = |reason: String| ImportError::Invalid(format!("not a HAR file: {reason}"));
     if has_too_many_values(text) {
         return Err(ImportError::Invalid(format!("more than {VALUES_MAX} values; record a shorter visit")));
     }
-    let har: Value =
+    let mut har: Value =
         serde_json::from_str(text.trim_start_matches('\u{feff}')).map_err(|it| invalid(it.to_string()))?;
-    let entries =
-        har["log"]["entries"].as_array().ok_or_else(|| invalid("it has no `log.entries`".to_owned()))?;
+    let entries = har.pointer_mut("/log/entries").and_then(Value::as_array_mut);
+    let entries = entries.ok_or_else(|| invalid("it has no `log.entries`".to_owned()))?;
+    attachments::read(entries, folder)?;
     let mut recording = recording(entries, selection, purpose)?;
     recording.left_out.extend(earlier_cookies(&in_order(entries)));
     recording.restore_bearer_tokens();
@@ -106,7 +86,7 @@ pub(super) fn recording(
     let (entries, mut recording) =
         (&*socket_io::joined(entries), Recording { purpose, ..Recording::default() });
     let mut skipped: BTreeMap<&str, usize> = BTreeMap::new();
-    let mut without_a_reply = Vec::new();
+    let (mut without_a_reply, mut sockets) = (Vec::new(), 0);
     // Converters and editors write requests only, with no response or with an empty one.
     let has_responses = entries.iter().any(|entry| number(&entry["response"]["status"]) > 0.0);
     let last_ms = entries.iter().filter_map(start_ms).max();
@@ -121,9 +101,8 @@ pub(super) fn recording(
         } else if was_woken(entry, &writes_ms) {
             *skipped.entry(WAITING).or_default() += 1;
             continue;
-        } else if let Some(messages) =
-            websocket::messages(entry, skipped.entry("heartbeats on WebSockets").or_default())
-        {
+        } else if let Some(messages) = websocket::messages(entry, sockets + 1) {
+            sockets += 1;
             recording.exchanges.extend(messages);
             continue;
         }
@@ -137,10 +116,7 @@ pub(super) fn recording(
         match exchange(entry, (has_responses, last_ms), selection, purpose) {
             Ok(mut exchange) => {
                 exchange.body = payload(request, &exchange.headers, place).map_err(broken)?;
-                // Proxies unpack a body, and keep its header.
-                if matches!(exchange.body, Some(Payload::Text(_) | Payload::Multipart(_))) {
-                    exchange.headers.retain(|(name, _)| name != "content-encoding");
-                }
+                leave_out_headers(&mut exchange, &mut skipped);
                 let is_lacking = exchange.body.is_none() && body_length(request, &exchange.headers) > 0;
                 if is_lacking && purpose == Purpose::Replay {
                     let method = exchange.method;
@@ -165,6 +141,28 @@ pub(super) fn recording(
     Ok(recording)
 }
 
+/// `skipped` counts the requests for each reason.
+fn leave_out_headers(exchange: &mut Exchange, skipped: &mut BTreeMap<&str, usize>) {
+    // Recorders unpack a body, and keep its header.
+    let is_unpacked =
+        exchange.is_unpacked || matches!(exchange.body, Some(Payload::Text(_) | Payload::Multipart(_)));
+    let (is_a_read, mut reasons) = (["GET", "HEAD"].contains(&&*exchange.method), BTreeSet::new());
+    exchange.headers.retain(|(name, value)| {
+        let reason = match name.as_str() {
+            "content-encoding" if is_unpacked && is_undone(value) => {
+                Some("the compression of request bodies")
+            }
+            name => omission(name, is_a_read),
+        };
+        reasons.extend(reason);
+        reason.is_none() && !is_of_a_connection(name)
+    });
+    if header(&exchange.headers, "referer").is_some_and(|url| url.contains('?')) {
+        reasons.insert("the queries in `referer`, which may hold tokens");
+    }
+    reasons.into_iter().for_each(|reason| *skipped.entry(reason).or_default() += 1);
+}
+
 /// `skipped` has the count for each reason, and `without_a_reply` the numbers of entries.
 fn omissions(skipped: BTreeMap<&str, usize>, without_a_reply: &[usize]) -> impl Iterator<Item = String> {
     let unlinked = without_a_reply.first().map(|first| {
@@ -185,6 +183,12 @@ fn settle(recording: &mut Recording) {
     if recording.exchanges.iter().all(|it| it.span_ms.is_some()) {
         recording.exchanges.sort_by_key(|it| it.span_ms.as_ref().map(|it| it.start));
     }
+    // The end of a flow closes its sockets anyway.
+    while recording
+        .exchanges
+        .pop_if(|last| last.message.as_ref().is_some_and(|message| message.closes))
+        .is_some()
+    {}
     // An export without credentials has none of these headers. So this client has ignored its cookies.
     let has = |name, headers: &[(String, String)]| header(headers, name).is_some();
     let mut all = recording.exchanges.iter();
@@ -279,8 +283,10 @@ fn exchange(
     {
         return Err("requests that got no response");
     }
-    exchange.headers.retain(|(name, _)| name == "if-none-match" && !is_read || is_kept(name));
+    let in_latin1 = items(&request["headers"]).iter().filter(|header| header["_isLatin1"] == true);
+    exchange.latin1_headers = in_latin1.map(|header| text(&header["name"]).to_ascii_lowercase()).collect();
     let data = &request["postData"];
+    exchange.is_unpacked = data["_isUnpacked"] == true;
     if header(&exchange.headers, "content-type").is_none() && !text(&data["mimeType"]).is_empty() {
         exchange.headers.push(("content-type".to_owned(), text(&data["mimeType"]).to_owned()));
     }
@@ -300,23 +306,6 @@ fn exchange(
         body: body.unwrap_or_default(),
     });
     Ok(exchange)
-}
-
-pub(super) fn is_kept(header: &str) -> bool {
-    header != "te" && !DROPPED.iter().any(|start| header.starts_with(start))
-}
-
-/// Whether a response of this media type is a part of a page, such as an image, which no draft asks for.
-pub fn is_asset_type(media_type: &str) -> bool {
-    ASSET_TYPES.iter().any(|part| media_type.contains(part))
-}
-
-fn is_asset(entry: &Value, path: &str) -> bool {
-    let media_type = text(&entry["response"]["content"]["mimeType"]).to_ascii_lowercase();
-    let ending = path.rsplit_once('.').map(|(_, ending)| ending.to_ascii_lowercase()).unwrap_or_default();
-    ASSET_KINDS.contains(&text(&entry["_resourceType"]))
-        || is_asset_type(&media_type)
-        || ASSET_ENDINGS.contains(&ending.as_str()) && !media_type.contains("json")
 }
 
 /// The bytes of a body or a part, if its `holder` says that it is in Base64. The format has no field for that, so each
@@ -388,11 +377,12 @@ fn payload(
         };
         Some(Payload::Multipart(parameters.iter().map(part).collect::<Result<_, _>>()?))
     } else {
-        Some(Payload::Text(encoded(parameters)))
+        let pairs = parameters.iter().map(|pair| (text(&pair["name"]), text(&pair["value"])));
+        Some(Payload::Text(url::form_urlencoded::Serializer::new(String::new()).extend_pairs(pairs).finish()))
     })
 }
 
-/// As a query or a form.
+/// As a query.
 fn encoded(parameters: &[Value]) -> String {
     let pair = |it: &Value| format!("{}={}", component(text(&it["name"])), component(text(&it["value"])));
     parameters.iter().map(pair).collect::<Vec<_>>().join("&")

@@ -18,10 +18,14 @@
 //! | `recheck` | what only a replay shows of a recording |
 //! | `source` | reads files, within limits |
 
+mod assets;
+mod attachments;
 mod curl;
 mod draft;
 mod error;
 mod har;
+mod headers;
+mod heartbeats;
 mod nouns;
 mod openapi;
 mod postman;
@@ -35,10 +39,11 @@ mod text;
 mod traffic;
 mod websocket;
 
+pub use assets::is_asset_type;
 pub use curl::from_curl;
 pub use draft::{Draft, Provenance};
 pub use error::ImportError;
-pub use har::{from_har, is_asset_type};
+pub use har::{from_har, from_har_in};
 pub use openapi::from_openapi;
 pub use postman::from_postman;
 pub use recheck::{MissingLinks, Recheck, Replayed};

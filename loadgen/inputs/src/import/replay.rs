@@ -80,7 +80,7 @@ impl Replay {
             None => Err("a served document's other files are not fetched; download them all".to_owned()),
         };
         let draft = match Format::of(text)? {
-            Format::Har => har::draft(text, &all, Purpose::Replay)?,
+            Format::Har => har::draft(text, folder, &all, Purpose::Replay)?,
             Format::Curl => curl::draft(text, &all, Purpose::Replay)?,
             Format::Postman => postman::draft(text, &all, Purpose::Replay, variables)?,
             Format::OpenApi => openapi::flow(text, &mut read, variables)?,

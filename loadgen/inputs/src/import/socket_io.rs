@@ -49,7 +49,7 @@ fn messages(poll: &Value) -> Vec<Value> {
     let time = (start_ms(poll).unwrap_or(0) as f64 + later_ms) / 1000.0;
     packets(&body(content))
         .into_iter()
-        .map(|data| json!({"type": kind, "time": time, "data": data, "_isPolled": true}))
+        .map(|data| json!({"type": kind, "time": time, "data": data}))
         .collect()
 }
 

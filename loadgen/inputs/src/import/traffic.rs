@@ -11,6 +11,8 @@ pub struct Traffic {
     pub entries: Vec<Value>,
     /// How many requests have no entry.
     pub incomplete: usize,
+    /// How many more have none, since the bodies have passed [`Traffic::BYTES_MAX`].
+    pub beyond_the_limit: usize,
     /// How many connections carried another protocol.
     pub foreign: usize,
     /// The ports of this host at which a browser has reached the system, the first that of the target. Without any, the
@@ -18,8 +20,13 @@ pub struct Traffic {
     pub ports: Vec<u16>,
 }
 
+impl Traffic {
+    /// Of all bodies together, once they are decompressed.
+    pub const BYTES_MAX: usize = 256 << 20;
+}
+
 pub(super) fn draft(
-    Traffic { entries, incomplete, foreign, ports }: Traffic,
+    Traffic { entries, incomplete, beyond_the_limit, foreign, ports }: Traffic,
     links: &MissingLinks,
 ) -> Result<Draft, ImportError> {
     let mut recording = har::recording(&entries, &Selection::default(), Purpose::Replay)?;
@@ -28,6 +35,7 @@ pub(super) fn draft(
     let classes = [
         ("connections with something other than plain HTTP/1.1".to_owned(), foreign),
         ("requests that were incomplete, too long or unanswered".to_owned(), incomplete),
+        (format!("requests after the first {} MiB of bodies", Traffic::BYTES_MAX >> 20), beyond_the_limit),
         (
             format!("requests after the first {REQUESTS_MAX}"),
             recording.exchanges.len().saturating_sub(REQUESTS_MAX),

@@ -16,7 +16,7 @@
 
 mod account;
 mod cargo;
-mod compose;
+pub(crate) mod compose;
 mod dockerfile;
 mod flows;
 mod forms;
@@ -73,6 +73,8 @@ pub struct Draft {
     /// The one thing that would check more.
     pub next_step: Option<String>,
     files: BTreeMap<PathBuf, String>,
+    /// By stand-in, the secret that it stands for.
+    pub(crate) secrets: BTreeMap<String, String>,
 }
 
 /// The tables that check something, and what would check more.
@@ -103,6 +105,7 @@ impl Draft {
             first_step: None,
             next_step: None,
             files: BTreeMap::new(),
+            secrets: BTreeMap::new(),
         }
     }
 

@@ -90,7 +90,7 @@ pub(super) fn draft(home: &Path, options: &Options, text: Option<&str>) -> Resul
         Draft::new(origin, &(left_out(&stack.left_out) + &tables), stack.notes).checking(checks, recovery);
     draft.notes.extend(stack.left_out);
     draft.first_step = build;
-    draft.files = stack.files;
+    (draft.files, draft.secrets) = (stack.files, stack.stand_ins.secrets());
     if draft.text.len() > MOST_BYTES { Err(too_large()) } else { Ok(draft) }
 }
 

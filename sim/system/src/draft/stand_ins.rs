@@ -51,6 +51,14 @@ impl StandIns {
         self.given.get(&forms::unescaped(secret)).cloned()
     }
 
+    /// By stand-in, the secret that it stands for.
+    pub(super) fn secrets(&self) -> BTreeMap<String, String> {
+        // One that also stands in a URL is there with its escapes, which make it longer.
+        let mut written = Vec::from_iter(self.replaced.iter().chain(&self.forgotten));
+        written.sort_by_key(|secret| std::cmp::Reverse(secret.len()));
+        written.into_iter().filter_map(|secret| Some((self.of(secret)?, secret.clone()))).collect()
+    }
+
     /// Equal secrets get equal ones, and different secrets different ones. A stand-in gets itself.
     fn stand_in(&mut self, secret: &str) -> String {
         if self.made.contains(secret) {

@@ -10,6 +10,7 @@ use crate::container::{Images, Pins};
 use crate::resolve;
 use crate::spec::FileSpec;
 use crate::system::{HostVariable, System};
+use crate::visit;
 pub use error::FileError;
 use error::Source;
 use seedstorm_workloads::spec::Mistake;
@@ -35,6 +36,16 @@ pub(crate) fn read_small(path: &Path) -> Result<String, FileError> {
         .map_err(|error| refuse(&error))?
         .replace("\r\n", "\n")
         .replace('\r', "\n"))
+}
+
+/// Those in the file beside the visit of the system file at `path`, which has this `text`.
+fn kept_secrets(path: &Path, text: &str) -> BTreeMap<String, String> {
+    let file =
+        visit::scenario(text).map(|name| path.with_file_name("").join(name).with_extension(visit::SECRETS));
+    let lines = file.and_then(|file| read_small(&file).ok()).unwrap_or_default();
+    let words = shlex::split(&lines).unwrap_or_default();
+    let pairs = words.iter().filter_map(|word| word.split_once('='));
+    pairs.map(|(name, value)| (name.to_owned(), value.to_owned())).collect()
 }
 
 impl System {
@@ -67,8 +78,18 @@ impl System {
     /// As [`System::read`], without the steps of its flow, which may be missing or broken.
     #[doc(hidden)]
     pub fn read_without_its_visit(path: &Path) -> Result<Self, FileError> {
-        let text = crate::visit::without_a_visit(&read_small(path)?);
-        Self::parse_and_fetch(path, &text, &BTreeMap::new(), &Images::new(Pins::new()))
+        Self::read_before_a_visit(path, &read_small(path)?, BTreeMap::new())
+    }
+
+    /// The same for a `text` that stands for the file's, with further `values` for its variables.
+    pub(crate) fn read_before_a_visit(
+        path: &Path,
+        text: &str,
+        mut values: BTreeMap<String, Option<String>>,
+    ) -> Result<Self, FileError> {
+        let kept = kept_secrets(path, text).into_iter().filter(|(name, _)| std::env::var_os(name).is_none());
+        values.extend(kept.map(|(name, value)| (name, Some(value))));
+        Self::parse_and_fetch(path, &visit::without_a_visit(text), &values, &Images::new(Pins::new()))
     }
 
     fn parse_and_fetch(
@@ -101,7 +122,8 @@ impl System {
         recorded: &BTreeMap<String, Option<String>>,
         images: &Images,
     ) -> Result<Self, FileError> {
-        let (source, mut variables) = (Source { path, text }, Variables::new(recorded.clone()));
+        let source = Source { path, text };
+        let mut variables = Variables::new(recorded.clone(), kept_secrets(path, text));
         let spec = shape(source, &mut variables)?;
         let Some(base) = &spec.extends else { return finish(source, &spec, variables, images) };
 

@@ -14,6 +14,8 @@ const MOST_DEPTH: usize = 16;
 pub(super) struct Variables {
     /// These win over the environment.
     recorded: BTreeMap<String, Option<String>>,
+    /// The environment wins over these.
+    kept: BTreeMap<String, String>,
     /// What `${env:NAME}` has found.
     pub(super) read: BTreeMap<String, Option<String>>,
     /// The first file that sets one decides.
@@ -32,8 +34,8 @@ fn spelling(value: &DeValue<'_>) -> Option<String> {
 }
 
 impl Variables {
-    pub(super) fn new(recorded: BTreeMap<String, Option<String>>) -> Self {
-        Self { recorded, ..Self::default() }
+    pub(super) fn new(recorded: BTreeMap<String, Option<String>>, kept: BTreeMap<String, String>) -> Self {
+        Self { recorded, kept, ..Self::default() }
     }
 
     pub(super) fn apply(&mut self, file: &mut DeTable<'_>) -> Result<(), Mistake> {
@@ -144,7 +146,7 @@ impl Variables {
             (None, Err(VarError::NotUnicode(_))) => {
                 return refuse(format!("the value of {name} is not UTF-8"));
             }
-            (None, value) => value.ok(),
+            (None, value) => value.ok().or_else(|| self.kept.get(name).cloned()),
         };
         self.read.insert(name.to_owned(), found.clone());
         let value = match (found, default) {

@@ -52,7 +52,7 @@ pub enum Output {
         connection: u64,
         /// If not, they are for the client.
         is_from_client: bool,
-        /// As they are.
+        /// As they are. There are none if that side closes the connection.
         bytes: Vec<u8>,
         /// The simulated Unix time.
         date_ms: u64,
@@ -108,8 +108,10 @@ impl Relay {
             Err(RecvTimeoutError::Timeout) => return None,
             Err(RecvTimeoutError::Disconnected) => Input::Stop,
         };
-        if let Input::Bytes(connection, bytes) = &input {
-            self.pass(*connection, true, bytes);
+        match &input {
+            Input::Bytes(connection, bytes) => self.pass(*connection, true, bytes),
+            Input::End(connection) => self.pass(*connection, true, &[]),
+            Input::Open(..) | Input::Stop => {}
         }
         self.taken.lock().push((date_ms, input.clone()));
         Some(input)
@@ -152,6 +154,7 @@ impl Relay {
                 () = receive => {}
             }
         }
+        self.pass(connection, false, &[]);
         self.tell(Output::Closed(connection));
     }
 

@@ -8,6 +8,7 @@
 //! | `sessions` | Do keys hold sessions? | The user logs in again, and then they are deleted. |
 //! | `second_user` | How does another user get in? | The sign-up and the login are sent again with other values. |
 //! | `repetitions` | By what does a mock know a repeated call? | The call is made again, with one value changed at a time. |
+//! | `openings` | Which earlier messages does one need on a new WebSocket? | It is sent there with and without them. |
 //! | `schedules` | What runs by the clock? | An hour, a day and a real minute pass in a fork. |
 //! | `start` | What does a start look at? | The application is left alone for some minutes, in a fork. |
 //! | `casting` | What is each step good for? | None: it follows from the first three. |
@@ -15,6 +16,7 @@
 mod caches;
 mod casting;
 mod credentials;
+mod openings;
 mod repetitions;
 mod schedules;
 mod second_user;
@@ -43,7 +45,8 @@ const MOST_BEGINNINGS: usize = 4;
 /// # Errors
 /// If no fork can be made on this host.
 pub async fn rehearse_aside(lab: &impl Lab) -> Result<Option<Rehearsal>, String> {
-    if let Some(known) = lab.recall(&()) {
+    if let Some(known) = lab.recall::<Rehearsal>(&()) {
+        lab.set_openings(&known.openings);
         return Ok(Some(known));
     }
     let mut known = StoreLocations::default();
@@ -59,6 +62,7 @@ pub async fn rehearse_aside(lab: &impl Lab) -> Result<Option<Rehearsal>, String>
                 if !has_a_start {
                     lab.note(&(), &all);
                 }
+                lab.set_openings(&all.openings);
                 return Ok(Some(all));
             }
             None => break,
@@ -109,7 +113,9 @@ async fn visit(
     all.start = start::find(lab).await;
     let mut watch = Watch::begin(lab, known).await;
     all.fronts = lab.with_trace(|trace| trace.shared_machines.clone());
+    let in_a_session = openings::in_a_session(lab).await;
     for (number, step) in lab.steps().iter().enumerate() {
+        openings::find(lab, (number, &walk), &in_a_session, &mut all.openings).await;
         let (calls_before, syncs_before, before) = (lab.calls(), lab.syncs(), walk.clone());
         let mut reply = go_on(lab, number, &mut walk).await;
         let (own, syncs) = (lab.with_trace(|trace| trace.take()), lab.syncs().saturating_sub(syncs_before));

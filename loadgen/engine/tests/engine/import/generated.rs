@@ -66,7 +66,7 @@ fn the_login_depends_on_what_is_given() {
     let undeclared = read(&SWAGGER.replace("  /token", "  /other"), &USER).expect("a flow");
     assert_eq!(
         lines(&replay(&undeclared, &ANSWERS))[0],
-        "POST /v1/token grant_type=password&password=pw&username=ann"
+        "POST /v1/token grant_type=password&username=ann&password=pw"
     );
 }
 

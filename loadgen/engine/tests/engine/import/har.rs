@@ -66,13 +66,15 @@ fn a_visit_becomes_a_flow_with_extractions() {
         {"name": "GET /orders/{orders_id}", "path": "/orders/${orders_id}?page=7", "user": 2},
         {"name": "GET /missing", "path": "/missing", "status": 404, "user": 2},
     ]);
+    expected[0]["headers"] = json!({"sec-fetch-mode": "navigate"});
     [0, 2, 3, 4, 5].into_iter().for_each(|it| expected[it]["follow_redirects"] = false.into());
     assert_eq!(table(&draft)["flow"][0]["step"], expected, "{}", text(&draft));
     assert!(!text(&draft).contains("s3cret"));
-    assert!(super::preview(&draft).contains("\n\ncsrf=EXTRACTED&password=PASSWORD&user=ann\n"));
+    assert!(super::preview(&draft).contains("\n\ncsrf=EXTRACTED&user=ann&password=PASSWORD\n"));
     let left_out = [
         "CORS preflights (1)",
         "static assets, which --assets keeps (1)",
+        "the conditions by which a browser checks its cache, so that each read gets a whole reply (1)",
         "requests to https://stats.test (1); see --host",
     ];
     assert_eq!(draft.left_out(), left_out);

@@ -168,22 +168,46 @@ fn messages_on_a_socket_are_steps_in_the_order_of_time() {
     socket["_webSocketMessages"] = (0..).zip(said).map(message).collect();
     let file: Value = toml::from_str(&draft(&[socket, entry(3, "GET /list", "200")])).expect("a table");
     let steps = &file["flow"][0]["step"];
+    let outline =
+        |step: &Value| (step["socket"] == 1, step["body"].is_string(), step["headers"]["prefer"].is_string());
+    let (open, answered, list, unanswered) =
+        ((true, false, true), (true, true, false), (false, false, false), (true, true, true));
     assert_eq!(
-        (&steps[0]["opening"], &steps[1]["path"], &steps[2]["json"]["/id"]),
-        (&json!(true), &json!("/list"), &json!(5))
+        Vec::from_iter(steps.as_array().expect("steps").iter().map(outline)),
+        [open, answered, list, unanswered, answered, unanswered]
     );
-    assert_eq!((&steps[3]["headers"]["prefer"], &steps[4]), (&json!("respond-async"), &Value::Null));
+    assert_eq!(steps[4]["json"]["/id"], 5);
 }
 
 #[test]
-fn the_secret_in_a_line_of_a_frame_is_hidden_and_heartbeats_are_named() {
+fn the_secret_in_a_line_of_a_frame_is_hidden() {
     let mut socket = entry(0, "GET wss://shop.example/live\nupgrade: websocket", "101");
-    let sent = ["CONNECT\nlogin:ann\npasscode:hunter-22\n\n", r#"{"type":"ping"}"#];
-    socket["_webSocketMessages"] =
-        sent.iter().map(|it| json!({"type": "send", "data": it, "time": 1})).collect();
+    let sent = "CONNECT\nlogin:ann\npasscode:hunter-22\n\n";
+    socket["_webSocketMessages"] = json!([{"type": "send", "data": sent, "time": 1}]);
     let text = draft(&[socket]);
     assert!(text.contains("${env:PASSCODE}") && !text.contains("hunter"), "{text}");
-    assert!(text.contains("heartbeats on WebSockets (1)"), "{text}");
+}
+
+#[test]
+fn a_heartbeat_is_known_by_its_rhythm_and_by_no_word() {
+    // Each message has its second, and `>` if the client sends it.
+    for (said, heartbeats, bodies) in [
+        ("0>add 0<ok 5<knock:98! 5>here:98 10<knock:103! 10>here:103", json!({"knock:…!": "here:…"}), 1),
+        ("0>add 0<ok 5<tick 10<tick 12>add 12<ok 15<tick", json!({"tick": ""}), 2),
+        ("0>ping 1<pong 1>ping 2<pong 2>ping 3<pong", Value::Null, 3),
+        ("0>ping 0<pong 5>ping 5<pong 10>ping 10<pong", Value::Null, 3),
+    ] {
+        let message = |word: &str| {
+            let (second, data) = word.split_once(['<', '>']).expect("a direction");
+            let time = 1_896_087_600 + second.parse::<u64>().expect("a second");
+            json!({"type": if word.contains('>') { "send" } else { "receive" }, "data": data, "time": time})
+        };
+        let mut socket = entry(0, "GET wss://shop.example/live\nupgrade: websocket", "101");
+        socket["_webSocketMessages"] = said.split(' ').map(message).collect();
+        let file: Value = toml::from_str(&draft(&[socket])).expect("a table");
+        let steps = file["flow"][0]["step"].as_array().expect("steps");
+        assert_eq!((&steps[0]["heartbeats"], steps.len() - 1), (&heartbeats, bodies), "{said}");
+    }
 }
 
 #[test]
@@ -217,11 +241,9 @@ fn a_session_of_socket_io_that_began_with_polls_is_one_socket() {
         let file: Value = toml::from_str(&draft(&[opening, poll, socket])).expect("a table");
         let steps = file["flow"][0]["step"].as_array().expect("steps");
         assert!(steps.iter().all(|it| it["path"] == format!("{path}websocket")), "{steps:?}");
-        let said = Vec::from_iter(steps.iter().map(|it| (it["body"].as_str(), it["opening"] == true)));
-        assert_eq!(
-            said,
-            [(None, true), (Some("40"), true), (Some("42[\"é\"]"), true), (Some("42[\"add\",1]"), false)]
-        );
+        let said = Vec::from_iter(steps.iter().map(|it| it["body"].as_str()));
+        assert_eq!(said, [None, Some("40"), Some("42[\"é\"]"), Some("42[\"add\",1]")]);
+        assert_eq!(steps[0]["heartbeats"]["2"] == "3", version == 4);
     }
 }
 

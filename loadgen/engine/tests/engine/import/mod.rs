@@ -1,5 +1,6 @@
 //! Drafts from OpenAPI documents, curl commands and HAR files.
 
+mod bytes;
 mod curl;
 mod generated;
 mod har;

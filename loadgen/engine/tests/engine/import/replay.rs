@@ -156,7 +156,7 @@ fn tokens_in_the_names_of_fields_and_short_codes_in_paths_are_linked() {
         &read(&text, &[]).expect("a flow"),
         &[page("wizard", "guard", "NEW200").leak(), order("QWERT").leak()],
     );
-    assert_eq!(sent[1].text(), "%24%7Buuid%7D=y&wizard-step=1&billingAddressLine2=x");
+    assert_eq!(sent[1].text(), "wizard-step=1&billingAddressLine2=x&${uuid}=y");
     assert!(sent[2].text().contains("name=\"wizard-step\""), "{}", sent[2].text());
     assert_eq!(lines(&sent[3..]), ["GET /orders/QWERT/?guard=1", "GET /products/SKU123/"]);
 }
@@ -224,7 +224,7 @@ fn a_password_is_known_by_its_field_in_the_page() {
         entry(1, &format!("POST /\n{form}\n\nu=ann&p=s3cret"), "200"),
     ]);
     let script = read(&text, &[("PASSWORD", "other")]).expect("a flow");
-    assert_eq!(replay(&script, &[])[1].text(), "p=other&u=ann");
+    assert_eq!(replay(&script, &[])[1].text(), "u=ann&p=other");
     assert_eq!(script.secrets(), ["other", "s3cret"]);
 }
 

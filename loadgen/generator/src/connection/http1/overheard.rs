@@ -25,6 +25,8 @@ pub(crate) struct Overheard {
     pub(crate) chunks: [usize; 2],
     /// Those on the WebSocket that it has opened.
     pub(crate) messages: Vec<Said>,
+    /// The place of the chunk with which that has ended.
+    pub(crate) closed: Option<usize>,
 }
 
 /// A message on a WebSocket.
@@ -55,13 +57,16 @@ struct Conversation {
     chunk: usize,
 }
 
-/// The requests in the order in which they began, and how many connections had something else.
-pub(crate) fn overhear(traffic: &[(u64, bool, Vec<u8>)]) -> (Vec<Overheard>, usize) {
+/// The requests in the order in which they began, and how many connections had something else. If the `traffic` `has_ends`,
+/// an empty chunk says that its side has closed the connection. If not, each is taken to be closed in the end.
+pub(crate) fn overhear(traffic: &[(u64, bool, Vec<u8>)], has_ends: bool) -> (Vec<Overheard>, usize) {
     let (mut all, mut conversations) = (Vec::new(), BTreeMap::<u64, Conversation>::new());
     for (chunk, (id, is_from_client, bytes)) in traffic.iter().enumerate() {
         let one = conversations.entry(*id).or_default();
         one.chunk = chunk;
-        if !one.is_foreign {
+        if bytes.is_empty() {
+            one.close(*is_from_client, &mut all);
+        } else if !one.is_foreign {
             let read = match one.socket {
                 Some(_) => one.frames(*is_from_client, bytes, &mut all),
                 None if *is_from_client => one.ask(bytes, &mut all),
@@ -71,13 +76,24 @@ pub(crate) fn overhear(traffic: &[(u64, bool, Vec<u8>)]) -> (Vec<Overheard>, usi
         }
     }
     let foreign = conversations.values().filter(|one| one.is_foreign).count();
-    for (reader, number) in conversations.into_values().filter_map(|one| one.answers.reading) {
-        all[number].answer = reader.end().ok().map(|()| reader.finish().0);
-    }
+    conversations
+        .values_mut()
+        .filter(|one| !has_ends && one.socket.is_none())
+        .for_each(|one| one.close(false, &mut all));
     (all, foreign)
 }
 
 impl Conversation {
+    /// An answer without a length ends when its server closes. A client that closes first has given up on it.
+    fn close(&mut self, is_by_the_client: bool, all: &mut [Overheard]) {
+        self.socket.inspect(|number| _ = all[*number].closed.get_or_insert(self.chunk));
+        if let Some((reader, number)) = self.answers.reading.take() {
+            let is_whole = !is_by_the_client && reader.end().is_ok();
+            (all[number].answer, all[number].chunks[1]) = (is_whole.then(|| reader.finish().0), self.chunk);
+            self.unanswered.clear();
+        }
+    }
+
     fn ask(&mut self, bytes: &[u8], all: &mut Vec<Overheard>) -> Option<()> {
         let Direction { buffer, reading } = &mut self.requests;
         buffer.extend_from_slice(bytes);
@@ -110,6 +126,7 @@ impl Conversation {
                 answer: None,
                 chunks: [self.chunk; 2],
                 messages: Vec::new(),
+                closed: None,
             });
         }
     }

@@ -97,8 +97,13 @@ fn form(all: &BTreeMap<String, Sample>, encodings: &Value) -> Option<Body> {
     let all: Vec<_> = all.iter().flat_map(field).collect();
     let by_name: BTreeMap<String, Text> = all.iter().cloned().collect();
     // A table cannot repeat a name.
-    (!all.is_empty())
-        .then(|| if by_name.len() == all.len() { Body::Form(by_name) } else { Body::Text(encoded(all)) })
+    (!all.is_empty()).then(|| {
+        if by_name.len() == all.len() {
+            Body::Form(by_name.into_iter().collect())
+        } else {
+            Body::Text(encoded(all))
+        }
+    })
 }
 
 /// `None` without parts.
@@ -117,6 +122,7 @@ fn multipart(all: &BTreeMap<String, Sample>, encodings: &Value) -> Option<Body> 
                 value: Some(values::text(item)),
                 file: None,
                 bytes: None,
+                head: None,
                 filename: is_file.then(|| "upload".to_owned()),
                 content_type: listed.or(implied).map(str::to_owned),
             }

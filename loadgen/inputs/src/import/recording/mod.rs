@@ -10,8 +10,9 @@
 //! | `pages` | patterns for those that stand anywhere in a page |
 //! | `users` | who sent each request |
 //! | `operation` | what a request does, where its path does not tell |
-//! | `multipart` | the parts of a recorded body |
+//! | `form`, `multipart` | the fields and the parts of a recorded body |
 
+mod form;
 mod hosts;
 mod made_up;
 mod multipart;
@@ -44,6 +45,10 @@ pub(super) struct Exchange {
     pub(super) method: String,
     pub(super) url: Url,
     pub(super) headers: Vec<(String, String)>,
+    /// The names of those whose bytes were no UTF-8.
+    pub(super) latin1_headers: Vec<String>,
+    /// Its body is without the compression that its headers name.
+    pub(super) is_unpacked: bool,
     pub(super) credentials: Option<(String, String)>,
     pub(super) body: Option<Payload>,
     pub(super) follows_redirects: bool,
@@ -95,11 +100,13 @@ impl Exchange {
         let url = Url::parse(url).ok().filter(|url| ["http", "https"].contains(&url.scheme()))?;
         let has_credentials = !url.username().is_empty() || url.password().is_some();
         let credentials = has_credentials
-            .then(|| (values::decoded(url.username()), values::decoded(url.password().unwrap_or_default())));
+            .then(|| (form::decoded(url.username()), form::decoded(url.password().unwrap_or_default())));
         Some(Self {
             method: "GET".to_owned(),
             url,
             headers: Vec::new(),
+            latin1_headers: Vec::new(),
+            is_unpacked: false,
             credentials,
             body: None,
             follows_redirects: false,

@@ -25,9 +25,11 @@ pub(super) fn exact_parts(content_type: &str, body: &[u8]) -> Option<Vec<Part<St
     // With a character for each byte, any body is text.
     let bytes = |text: &str| text.chars().map(|letter| letter as u8).collect::<Vec<u8>>();
     let text = |text: &str| String::from_utf8_lossy(&bytes(text)).into_owned();
-    split(content_type, &encoding_rs::mem::decode_latin1(body), |name, value, filename, content_type| {
-        Part::exact(&text(name), bytes(value), filename.map(text).as_deref(), content_type)
-    })
+    let parts =
+        split(content_type, &encoding_rs::mem::decode_latin1(body), |name, value, filename, content_type| {
+            Part::exact(&text(name), bytes(value), filename.map(text).as_deref(), content_type)
+        });
+    Some(parts?.into_iter().map(|part| Part { head: part.head.as_deref().map(text), ..part }).collect())
 }
 
 fn split(
@@ -48,9 +50,20 @@ fn split(
         };
         let disposition = field("content-disposition")?;
         let name = parameter(disposition, "name")?;
-        Some(new(name, value, parameter(disposition, "filename"), field("content-type")))
+        let (filename, content_type) = (parameter(disposition, "filename"), field("content-type"));
+        let head = head.trim_start().replace(newline, "\r\n");
+        let head = Some(head).filter(|head| Some(head) != usual_head(name, filename, content_type).as_ref());
+        Some(Part { head, ..new(name, value, filename, content_type) })
     };
     sections.map(part).collect::<Option<Vec<_>>>().filter(|parts| !parts.is_empty())
+}
+
+/// The headers of a part as a browser writes them, and as a replay does. It would add a type to a file without one.
+fn usual_head(name: &str, filename: Option<&str>, content_type: Option<&str>) -> Option<String> {
+    let mut head = format!("Content-Disposition: form-data; name=\"{name}\"");
+    head.extend(filename.map(|filename| format!("; filename=\"{filename}\"")));
+    head.extend(content_type.map(|content_type| format!("\r\nContent-Type: {content_type}")));
+    (filename.is_none() || content_type.is_some()).then_some(head)
 }
 
 pub(in crate::import) fn is_text(content_type: &str) -> bool {
@@ -77,7 +90,7 @@ impl Part<String> {
             Err(error) => (None, Some(error.into_bytes())),
         };
         let (filename, content_type) = (filename.map(str::to_owned), content_type.map(str::to_owned));
-        Self { name: name.to_owned(), value, file: None, bytes, filename, content_type }
+        Self { name: name.to_owned(), value, file: None, bytes, filename, content_type, head: None }
     }
 
     /// A file whose contents were not recorded well is read from beside the scenario, whatever path its name has.
@@ -98,6 +111,7 @@ impl Part<String> {
             file,
             bytes: None,
             content_type: content_type.map(str::to_owned),
+            head: None,
         }
     }
 }

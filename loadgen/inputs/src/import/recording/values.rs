@@ -1,5 +1,6 @@
 //! A recorded request as a step: each of its values becomes an extraction, a secret's variable, or plain text.
 
+use super::form::{self, decoded, form_decoded, separator};
 use super::origins::Origins;
 use super::pages::is_token;
 use super::{Exchange, Payload, header, hosts, multipart};
@@ -8,11 +9,9 @@ use crate::import::draft::{Body, FORM, Part, Purpose, Step};
 use crate::import::nouns::id_of;
 use crate::import::secrets::{Secrets, holds_secret, is_secret};
 use crate::import::text::Text;
-use percent_encoding::percent_decode_str;
 use regex::Regex;
 use serde::de::IgnoredAny;
 use serde_json::Value;
-use std::collections::BTreeMap;
 use std::rc::Rc;
 use std::sync::LazyLock;
 
@@ -56,24 +55,6 @@ static WORD_START: LazyLock<Regex> = LazyLock::new(|| {
     Regex::new(r"%[0-9A-Fa-f]{2}|\\u[0-9A-Fa-f]{4}|([A-Za-z0-9]+)").expect("a valid pattern")
 });
 
-/// What stands between the pairs of a query or a form. Perl's CGI writes `a=1;b=2`, but a secret may hold both
-/// signs, by itself or inside JSON or a URL.
-fn separator(text: &str) -> &'static str {
-    let has_semicolons = text.split_once(';').is_some_and(|(first, rest)| {
-        rest.contains('=') && first.split_once('=').is_some_and(|(name, _)| !is_secret(name))
-    });
-    if has_semicolons && !text.contains(['&', '"', ':']) { ";" } else { "&" }
-}
-
-pub(super) fn decoded(text: &str) -> String {
-    percent_decode_str(text).decode_utf8_lossy().into_owned()
-}
-
-/// As a query or a form encodes it.
-fn form_decoded(text: &str) -> String {
-    decoded(&text.replace('+', " "))
-}
-
 /// An `origin` or a `referer` without its query. One of the `target` becomes a path, which a replay completes.
 fn referrer<'a>(url: &'a str, target: Option<&str>) -> &'a str {
     let url = url.split(['?', '#']).next().unwrap_or(url);
@@ -114,6 +95,7 @@ impl Values<'_> {
             comments: exchange.comments.clone(),
             extract: exchange.extract.clone(),
             method: exchange.method.clone(),
+            latin1_headers: exchange.latin1_headers.clone(),
             path: self.path(exchange, target),
             // Conditional headers are not kept, so what was 304 will be 200.
             statuses: status
@@ -172,7 +154,7 @@ impl Values<'_> {
         }
         let names = match &step.body {
             Some(Body::Multipart(parts)) => parts.iter().map(|part| &part.name).collect(),
-            Some(Body::Form(fields)) => fields.keys().collect(),
+            Some(Body::Form(fields)) => fields.iter().map(|(name, _)| name).collect(),
             _ => Vec::new(),
         };
         step.linked_names = names.into_iter().filter_map(|it| Some((it.clone(), self.name(it)?))).collect();
@@ -183,7 +165,9 @@ impl Values<'_> {
                     .extend(files.map(|file| format!("It uploads the file {file}, which has to exist.")));
                 step.headers.remove("content-type");
             }
-            Some(Body::Form(_)) => drop(step.headers.remove("content-type")),
+            Some(Body::Form(_)) if content_type == FORM || exchange.response.is_none() => {
+                step.headers.remove("content-type");
+            }
             _ => {}
         }
         step
@@ -379,24 +363,20 @@ impl Values<'_> {
         if !media_type.starts_with(FORM) || text.trim_start().starts_with('<') {
             return Body::Text(self.other(text));
         }
-        let pair =
-            |pair: &str| pair.split_once('=').map(|(name, value)| (form_decoded(name), form_decoded(value)));
-        let fields: Option<BTreeMap<_, _>> = text.split('&').map(pair).collect();
-        // A table holds neither a name twice nor bytes that are not UTF-8, and is not sent with semicolons.
-        match fields.filter(|all| {
-            all.len() == text.split(separator(text)).count() && !decoded(text).contains('\u{fffd}')
-        }) {
-            Some(all) => Body::Form(
-                all.into_iter().map(|(name, it)| (name.clone(), self.nested(&name, &it))).collect(),
+        match form::fields(text, self.exchange.response.is_some()) {
+            Some(fields) => Body::Form(
+                fields.into_iter().map(|(name, value)| (name.clone(), self.nested(&name, &value))).collect(),
             ),
             None => Body::Text(self.pairs(text)),
         }
     }
 
     fn multipart(&mut self, parts: &[Part<String>]) -> Body {
-        let part = |Part { name, value, file, bytes, filename, content_type }: Part<String>| {
+        let part = |Part { name, value, file, bytes, filename, content_type, head }: Part<String>| {
             let value = value.map(|value| self.nested(&name, &value));
-            Part { name, value, file, bytes, filename, content_type }
+            // It has the name as it was recorded.
+            let head = head.filter(|_| self.name(&name).is_none());
+            Part { name, value, file, bytes, filename, content_type, head }
         };
         Body::Multipart(parts.iter().cloned().map(part).collect())
     }

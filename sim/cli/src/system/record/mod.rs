@@ -3,10 +3,14 @@
 //! | module | what it holds |
 //! |---|---|
 //! | `session` | the visit under way |
+//! | `script` | the command that makes it |
+//! | `secrets` | the file that has those for which no stand-in works |
 //! | `replay` | the visit on a fresh system |
 //! | `sockets` | the connections of this host's clients |
 
 mod replay;
+mod script;
+mod secrets;
 mod session;
 mod sockets;
 
@@ -15,7 +19,8 @@ use anyhow::{Context, anyhow, bail, ensure};
 use replay::Replay;
 use seedstorm_console::{CancelToken, eprintln, print, println, read_text};
 use seedstorm_load::Recorded;
-use seedstorm_system::{FILE_NAME, System, SystemScenario, visit};
+use seedstorm_system::own_secrets::StandIns;
+use seedstorm_system::{FILE_NAME, SystemScenario, visit};
 use std::cell::RefCell;
 use std::collections::BTreeMap;
 use std::ffi::OsString;
@@ -63,7 +68,7 @@ fn replace(path: &Path, text: &str, mode: Option<u32>) -> std::io::Result<()> {
 
 fn left_out(draft: &str) {
     let all = draft.lines().filter_map(|it| it.strip_prefix("# Left out: "));
-    all.filter(|it| !it.starts_with("static assets")).for_each(|it| println!("left out: {it}"));
+    all.for_each(|it| println!("left out: {it}"));
 }
 
 impl Record {
@@ -73,26 +78,10 @@ impl Record {
             file.with_file_name("").join(&self.out),
             read_text(&file).with_context(|| format!("cannot read {}", file.display()))?,
         );
-        ensure!(
-            path.extension().is_some_and(|it| it == "toml")
-                && path.canonicalize().ok() != Some(file.canonicalize()?),
-            "--out has to name another file that ends in .toml"
-        );
-        let secrets_file = Path::new(".").join(path.with_extension("secrets"));
-        for it in [&path, &secrets_file].into_iter().filter(|_| !self.force) {
-            ensure!(
-                it.symlink_metadata().is_err(),
-                "{} is there already; --force replaces it, and --out names another",
-                it.display()
-            );
-        }
-        NamedTempFile::new_in(path.with_file_name("."))
-            .with_context(|| format!("cannot write {}", path.display()))?;
-        let system = System::read_without_its_visit(&file).map_err(|error| match secrets_file.exists() {
-            true => anyhow!("{error}\nIf a variable is missing, run `. {}` first.", secrets_file.display()),
-            false => error.into(),
-        });
-        let scenario = SystemScenario::new(system?);
+        let secrets_file = Path::new(".").join(path.with_extension(visit::SECRETS));
+        self.check_the_places(&file, [&path, &secrets_file])?;
+        let stand_ins = StandIns::find(&file.with_file_name(""), &text);
+        let scenario = SystemScenario::new(stand_ins.read_the_system(&file)?);
         let (capture, trouble) = session::serve(&scenario, self.port, &self.command)?;
         let Recorded { text: mut draft, secrets, recheck } = capture
             .visit(&Default::default())
@@ -100,7 +89,17 @@ impl Record {
         let stack = text.lines().filter(|it| !it.trim_start().starts_with('#')).collect::<String>()
             + &capture.scripts();
         let is_public = |value: &str| value.len() >= SHORTEST_KEY && stack.contains(value);
-        let (defaults, replaced) = visit::defaults(&secrets, is_public);
+        let (mut defaults, mut replaced) = visit::defaults(&secrets, is_public);
+        // The system has had the user's own secrets, and has their stand-ins from now on.
+        for (name, stand_in) in
+            secrets.iter().filter_map(|(name, secret)| Some((name, stand_ins.of(secret)?)))
+        {
+            defaults.insert(name, stand_in.clone());
+            replaced.retain(|other| *other != name);
+            if let Some(text) = visit::with_another_value(&read_text(&file)?, name, stand_in) {
+                replace(&file, &text, None).with_context(|| format!("cannot change {}", file.display()))?;
+            }
+        }
         let own = BTreeMap::from_iter(replaced.into_iter().map(|it| (it, &secrets[it])));
         self.write(&file, &draft, &defaults, &[])?;
         let steps = draft.matches("\n[[flow.step]]").count();
@@ -131,17 +130,33 @@ impl Record {
             self.write(&file, &draft, &defaults, &passed)?;
         }
         left_out(&draft);
-        let source = if passed.is_empty() { String::new() } else { keep_secrets(&secrets_file, &own)? };
-        self.conclude(&file, (&replay, &recheck.unlike(&replay.replies)), &source)
+        if !passed.is_empty() {
+            secrets::keep(&secrets_file, &own)?;
+        }
+        self.conclude(&file, &replay, &recheck.unlike(&replay.replies))
     }
 
-    /// `unlike` are the steps that are answered in another way, and `source` begins each command line.
-    fn conclude(
-        &self,
-        file: &Path,
-        (replay, unlike): (&Replay, &[usize]),
-        source: &str,
-    ) -> anyhow::Result<u8> {
+    /// Before the system of the `file` is started, whether its visit and the secrets of that can be written.
+    fn check_the_places(&self, file: &Path, [path, secrets_file]: [&Path; 2]) -> anyhow::Result<()> {
+        ensure!(
+            path.extension().is_some_and(|it| it == "toml")
+                && path.canonicalize().ok() != Some(file.canonicalize()?),
+            "--out has to name another file that ends in .toml"
+        );
+        for it in [path, secrets_file].into_iter().filter(|_| !self.force) {
+            ensure!(
+                it.symlink_metadata().is_err(),
+                "{} is there already; --force replaces it, and --out names another",
+                it.display()
+            );
+        }
+        NamedTempFile::new_in(path.with_file_name("."))
+            .with_context(|| format!("cannot write {}", path.display()))?;
+        Ok(())
+    }
+
+    /// `unlike` are the steps that are answered in another way.
+    fn conclude(&self, file: &Path, replay: &Replay, unlike: &[usize]) -> anyhow::Result<u8> {
         let named = if file == Path::new(FILE_NAME) {
             String::new()
         } else {
@@ -160,7 +175,7 @@ impl Record {
                     file.display()
                 )
             };
-            println!("\n{remedy}\nnext: {source}seedstorm test{named} --dry-run");
+            println!("\n{remedy}\nnext: seedstorm test{named} --dry-run");
             return Ok(2);
         }
         println!();
@@ -178,12 +193,12 @@ impl Record {
         }
         let steps =
             if unlike.is_empty() && replay.failed == Some(0) { "Every step" } else { "Every other step" };
-        println!("{steps} repeats.\nnext: {source}seedstorm test{named} --for 10m");
+        println!("{steps} repeats.\nnext: seedstorm test{named} --for 10m");
         Ok(0)
     }
 
     /// Replays the visit with stand-ins, and if that fails with the user's `own` secrets. Gives the better replay, and the
-    /// variables that it takes from the shell.
+    /// variables that have those.
     fn try_it<'a>(
         &self,
         file: &Path,
@@ -214,7 +229,7 @@ impl Record {
         self.write(file, draft, defaults, &[]).map(|()| (first, Vec::new()))
     }
 
-    /// The visit, and its name in the system `file`. The variables that are `passed` come from the shell.
+    /// The visit, and its name in the system `file`. The variables that are `passed` have no defaults.
     fn write(
         &self,
         file: &Path,
@@ -253,17 +268,4 @@ impl Record {
             .filter(|it| visit::without_a_visit(it) != *it);
         replace(file, &text.with_context(by_hand)?, None).with_context(by_hand)
     }
-}
-
-/// Writes them where only this user can read them, and gives the beginning of a command line that reads them.
-fn keep_secrets(path: &Path, secrets: &BTreeMap<&String, &String>) -> anyhow::Result<String> {
-    let line =
-        |(name, value): (&&String, &&String)| Ok(format!("export {name}={}\n", shlex::try_quote(value)?));
-    let text = secrets.iter().map(line).collect::<anyhow::Result<String>>()?;
-    replace(path, &text, Some(0o600)).with_context(|| format!("cannot write {}", path.display()))?;
-    println!(
-        "\nThe system takes no stand-ins, so the visit reads its secrets from your shell. They are in {}: do not commit it.",
-        path.display()
-    );
-    Ok(format!(". {} && ", shlex::try_quote(&path.to_string_lossy())?))
 }

@@ -1,8 +1,7 @@
 //! A visit under way: the simulation on its thread, the clients outside, and what has passed between them.
 
+use super::script;
 use super::sockets::{self, Clients};
-use anyhow::Context;
-use rustix::process::{Pid, Signal, kill_process};
 use seedstorm_console::{CancelToken, eprintln, println};
 use seedstorm_load::Capture;
 use seedstorm_runner::Waiting;
@@ -11,15 +10,13 @@ use seedstorm_system::relay::{Input, Output};
 use std::collections::BTreeMap;
 use std::ffi::OsString;
 use std::net::TcpListener;
-use std::process::{Child, Command};
+use std::process::Child;
 use std::sync::mpsc::{RecvTimeoutError, channel};
 use std::thread;
 use std::time::{Duration, UNIX_EPOCH};
 
 /// Between two looks at Ctrl-C and at the command.
 const GLANCE: Duration = Duration::from_millis(50);
-/// So many are the time in which a command may end by itself.
-const LAST_GLANCES: usize = 100;
 /// For so many server errors, the last lines of their machine are shown.
 const MOST_LOGS: usize = 3;
 const MOST_BYTES: usize = 1 << 30;
@@ -74,9 +71,20 @@ fn request_line(bytes: &[u8]) -> Option<String> {
     Some(format!("{method} {}", Vec::from_iter(segments).join("/")).replace(char::is_control, " "))
 }
 
+/// That of the final reply, if these bytes begin one. Interim replies such as a 103 may come before it.
+fn final_status(mut reply: &[u8]) -> Option<&[u8]> {
+    loop {
+        let status = reply.get(9..12).filter(|_| reply.starts_with(b"HTTP/"))?;
+        if status[0] != b'1' || status == b"101" {
+            return Some(status);
+        }
+        reply = &reply[reply.windows(4).position(|bytes| bytes == b"\r\n\r\n")? + 4..];
+    }
+}
+
 /// Prints the request that these bytes begin to answer, if it may write or has got a server error.
 fn show(reply: &[u8], request: impl FnOnce() -> Option<String>) {
-    let status = reply.get(9..12).filter(|it| reply.starts_with(b"HTTP/") && *it != b"100");
+    let status = final_status(reply);
     if let Some((status, line)) = status.and_then(|it| Some((it, request()?)))
         && (status[0] == b'5' || !["GET ", "HEAD ", "OPTIONS "].iter().any(|it| line.starts_with(it)))
     {
@@ -88,27 +96,14 @@ fn begin(ports: &[Port], command: &[OsString]) -> anyhow::Result<Option<Child>> 
     for Port { number, server, .. } in ports {
         println!("http://localhost:{number} is {server}");
     }
-    let [program, arguments @ ..] = command else {
+    if command.is_empty() {
         println!(
             "\nOpen it in a private window. Log in, create, change and delete a few things, and look at their lists."
         );
         println!("End with Ctrl-C.\n");
         return Ok(None);
-    };
-    let child = Command::new(program)
-        .args(arguments)
-        .env("SEEDSTORM_URL", format!("http://localhost:{}", ports[0].number))
-        .spawn();
-    child.map(Some).with_context(|| format!("cannot run {}", program.display()))
-}
-
-/// A suite that still runs is asked first, so that it closes its browsers.
-fn end(mut child: Child) {
-    let mut runs = || child.try_wait().is_ok_and(|it| it.is_none()).then(|| Pid::from_child(&child));
-    if runs().is_some_and(|id| kill_process(id, Signal::TERM).is_ok()) {
-        (0..LAST_GLANCES).take_while(|_| runs().is_some()).for_each(|_| thread::sleep(GLANCE));
     }
-    drop((child.kill(), child.wait()));
+    script::start(command, ports[0].number).map(Some)
 }
 
 /// Until Ctrl-C, or until the `command` ends. Gives what has passed, and why the visit has ended badly if it has.
@@ -139,7 +134,7 @@ pub(super) fn serve(
             Ok(Output::Passed { connection, is_from_client, bytes, date_ms }) => {
                 if is_from_client {
                     requests.extend(request_line(&bytes).map(|line| (connection, line)));
-                } else {
+                } else if !bytes.is_empty() {
                     clients.send(connection, &bytes);
                     show(&bytes, || requests.remove(&connection));
                 }
@@ -170,6 +165,6 @@ pub(super) fn serve(
     let ended = simulation.join().unwrap_or(Err("Seedstorm itself has panicked".to_owned()));
     let last = outputs.try_iter().filter_map(|it| if let Output::Log(text) = it { Some(text) } else { None });
     last.zip(logs).for_each(|(text, _)| println!("{text}"));
-    child.into_iter().for_each(end);
+    child.into_iter().for_each(script::end);
     Ok((capture, ended.err().map(|why| format!("the system has stopped: {why}")).or(ending)))
 }

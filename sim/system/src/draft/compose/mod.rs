@@ -30,7 +30,7 @@ use super::stand_ins::StandIns;
 use crate::FileError;
 use crate::file::read_small;
 pub(super) use node::normalized;
-pub(super) use project::{Project, is_here};
+pub(crate) use project::{Project, is_here};
 pub(super) use service::{Build, Condition, Health, Restart, Service};
 use std::collections::BTreeSet;
 use std::path::Path;

@@ -1,12 +1,12 @@
 //! A simulated system as the lab of trials: its forks, its taps and its faults.
 
 use super::stores::Stores;
+use super::user::Sockets;
 use crate::driver::patience::until;
 use crate::driver::{Driver, Halt, Host};
 use crate::simulation::context::Context;
 use crate::spec::OnExit;
 use crate::system::Load;
-use check::history::Outcome;
 use flate2::Compression;
 use flate2::bufread::{DeflateDecoder, DeflateEncoder};
 use rt::net::TcpStream;
@@ -22,11 +22,9 @@ use seedstorm_trials::{
     fingerprint,
 };
 use seedstorm_workloads::flows::{Reply, Step, Walk};
-use seedstorm_workloads::journal::{self, Journal};
 use seedstorm_workloads::{Run, Workload};
 use serde::Serialize;
 use serde::de::DeserializeOwned;
-use serde_json::Value;
 use std::cell::{Cell, RefCell};
 use std::collections::{BTreeMap, BTreeSet};
 use std::io::Read;
@@ -35,9 +33,7 @@ use std::time::Duration;
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
 
 /// A request may be held, and then wait for a lock or for a server that is away.
-const PATIENCE: Duration = Duration::from_secs(40);
-/// A connection waits so long for the worker that is to get it.
-const FAVOUR_NS: u64 = 300_000_000;
+pub(super) const PATIENCE: Duration = Duration::from_secs(40);
 const SILENCE: Duration = Duration::from_millis(100);
 const LONGEST_REPLY: usize = 64 << 10;
 /// A machine that starts is waited for so long, since it may need one that comes later.
@@ -54,6 +50,7 @@ pub(super) struct SimulatedLab<'a> {
     pub(super) stores: RefCell<Stores>,
     /// A fingerprint of all that has led to the moment at which its scenes begin, if other runs may share those.
     pub(super) moment: Cell<Option<u64>>,
+    pub(super) sockets: RefCell<Sockets>,
 }
 
 impl SimulatedLab<'_> {
@@ -172,34 +169,15 @@ impl Lab for SimulatedLab<'_> {
     }
 
     async fn send(&self, request: &Request, walk: &mut Walk) -> Option<Reply> {
-        let (step, run, mut own) = (self.steps()[request.step].clone(), self.run.clone(), walk.clone());
-        let (history, patience) = (self.context.history(self.load), PATIENCE.max(self.workload.timeout()));
-        let (is_rival, edit) = (request.is_rival, request.edit());
-        walk.values_for(&step)?;
-        let send = async move {
-            let call =
-                journal::Call { f: step.name.clone(), key: Value::Null, value: Value::Null, node: None };
-            let id = history.invoke(1 + u32::from(is_rival), call);
-            let reply = run.visitor(is_rival.into(), patience)?.take(&step, &mut own, &edit).await;
-            let outcome = match reply.as_ref().map(|it| (&it.failure, it.status)) {
-                Some((None, status)) => Outcome::Ok(status.into()),
-                Some((Some((_, words)), _)) => Outcome::Unknown(words.clone()),
-                None => Outcome::Rejected("its condition does not hold".into()),
-            };
-            history.complete(id, outcome);
-            Some((reply?, own))
-        };
-        let favoured =
-            request.workers.iter().map(|(index, process)| (self.context.machine(*index), *process));
-        // Requests that overlap need whichever worker is free.
-        let is_alone = !self.with_trace(|trace| trace.is_in_a_request());
-        workers::favour(favoured.collect(), if is_alone { self.now_ns() + FAVOUR_NS } else { 0 });
-        self.with_trace(Trace::begin_a_request);
-        let sent = self.context.on(self.context.client_machine(self.load, 1), send).await;
-        self.with_trace(Trace::end_a_request);
-        let reply;
-        (reply, *walk) = sent??;
-        Some(reply)
+        self.send_as_the_user(request, walk).await
+    }
+
+    fn set_openings(&self, steps: &BTreeSet<usize>) {
+        self.sockets.borrow_mut().openings = steps.iter().map(|step| self.steps()[*step].clone()).collect();
+    }
+
+    fn keep_the_sockets(&self) {
+        self.sockets.borrow_mut().are_kept = true;
     }
 
     fn with_trace<T>(&self, look: impl FnOnce(&mut Trace) -> T) -> T {

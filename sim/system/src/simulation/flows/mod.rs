@@ -4,7 +4,7 @@
 //! | module | what it holds |
 //! |---|---|
 //! | `origin`, `links`, `preparation` | where the steps come from, the links that a replay shows, their rehearsal, and the way to the step on trial |
-//! | `lab`, `stores` | what a trial can do to the system, and how its stores are reached |
+//! | `lab`, `user`, `stores` | what a trial can do to the system, how it sends a step, and how its stores are reached |
 //! | `stacks`, `repository` | the stack at a statement, and where its files are |
 //! | `trial` | one `flow_trial`, and its findings in the run's record |
 //! | `reproducer` | the same scene for real processes |
@@ -18,3 +18,4 @@ mod reproducer;
 mod stacks;
 mod stores;
 mod trial;
+mod user;

@@ -30,8 +30,8 @@ use std::time::{Duration, UNIX_EPOCH};
 
 const REFUSED: &str =
     "a step that sends a stand-in is refused, so the system probably has this account already";
-const SENDS_A_PASSWORD: &str = "         It sends a password. A visit takes `${env:NAME}` from the workload's `env`. To pass on a \
-    variable of your shell, write `env.NAME = \"${env:NAME}\"` there.";
+const SENDS_A_PASSWORD: &str = "         It sends a password, which the workload's `env` may replace. Check the value there, or log in \
+    again with `seedstorm record --force`.";
 /// After a visit that takes longer, the experiments take long enough to look like a hang.
 const SLOW_VISIT: Duration = Duration::from_secs(15);
 const EXPERIMENTS: &str = "\nAll steps have been sent. Now looking for the login, the caches and the schedules, which may take some minutes.";
@@ -77,8 +77,8 @@ impl Context {
         };
         run.follow(self.notes().roster.members.clone());
         let machines = self.system.machines.iter().map(|it| it.name.clone()).collect();
-        let (stores, moment) = Default::default();
-        SimulatedLab { context: self, load, workload, run, machines, stores, moment }
+        let (stores, moment, sockets) = Default::default();
+        SimulatedLab { context: self, load, workload, run, machines, stores, moment, sockets }
     }
 
     async fn rehearse<'a>(

@@ -54,6 +54,8 @@ class Handler(BaseHTTPRequestHandler):
             os._exit(3)
         if self.path == "/login":
             wanted = os.environ.get("HASH")
+            if password := os.environ.get("ADMIN_PASSWORD"):
+                wanted = hashlib.sha1(password.encode()).hexdigest()
             if wanted and wanted != hashlib.sha1(json.loads(body)["password"].encode()).hexdigest():
                 return self.answer({}, 401)
             sql("INSERT INTO sessions VALUES (?)", session := secrets.token_hex(16))

@@ -43,7 +43,7 @@ fn the_visit_of_a_browser_repeats_and_its_race_on_a_websocket_is_found() {
     let (screen, visit) = (sandbox.record(BROWSER, 0), sandbox.read("visit.toml"));
     assert!(screen.contains("POST /cards ⇒ 201") && screen.contains("Every step repeats"), "{screen}");
     assert!(!(screen + &visit + &sandbox.read("seedstorm.toml")).contains(PASSWORD), "{visit}");
-    assert_eq!(["websocket = true", "opening = true"].map(|it| visit.matches(it).count()), [3, 2], "{visit}");
+    assert_eq!(visit.matches("socket = 1").count(), 3, "{visit}");
     let screen = sandbox.line("test --jobs 1 --no-shrink --fail-fast --seed-wall-limit 1h", 1);
     assert!(screen.contains("`cards.votes` at 1"), "{screen}");
     assert!(sandbox.record("true", 2).contains("--force replaces it"));
@@ -51,15 +51,40 @@ fn the_visit_of_a_browser_repeats_and_its_race_on_a_websocket_is_found() {
 
 #[test]
 fn a_password_that_the_system_insists_on_is_kept_out_of_the_visit() {
-    let sandbox = board("env.HASH = '348284d602f77b2f3482f2a7b5fad81e083da3e1'", "");
+    // An image or a dump has the account, and the draft has guessed another password.
+    let sandbox =
+        board("env.HASH = '348284d602f77b2f3482f2a7b5fad81e083da3e1'", "env = { PASSWORD = 'guessed' }");
+    sandbox.write(".gitignore", "target");
     let screen = sandbox.record(&format!("{LOGIN} && send $SEEDSTORM_URL/cards"), 0);
-    assert!(screen.contains("next: . ./visit.secrets && seedstorm test"), "{screen}");
-    assert!(screen.contains("a step that sends a stand-in is refused"), "{screen}");
+    assert!(screen.contains("next: seedstorm test") && screen.contains("which git ignores"), "{screen}");
     assert!(!(screen + &sandbox.read("visit.toml") + &sandbox.read("seedstorm.toml")).contains(PASSWORD));
     assert_eq!(sandbox.read("visit.secrets"), format!("export PASSWORD={PASSWORD}\n"));
-    assert!(sandbox.run(&["test", "--dry-run"]).stderr.contains("PASSWORD"));
+    assert_eq!(sandbox.read(".gitignore"), "target\n*.secrets\n");
+    assert!(!sandbox.line("test --dry-run", 0).contains(PASSWORD));
     let wrong = Outcome::of(sandbox.command(&["test", "--dry-run"]).env("PASSWORD", "not-the-Passw0rd"));
     assert!(wrong.exits_with(2).contains("It sends a password."));
+}
+
+#[test]
+fn the_user_logs_in_with_the_password_of_their_env_file_and_the_visit_has_its_stand_in() {
+    let sandbox = board("", "");
+    let service = "image: python, command: [/usr/bin/python3, -S, -B, /app/board.py], ports: ['8080:8080'], \
+        environment: { ADMIN_PASSWORD: '${ADMIN_PASSWORD}' }, volumes: ['./board.py:/app/board.py:ro', 'data:/data']";
+    sandbox.write("compose.yaml", format!("services: {{ web: {{ {service} }} }}\nvolumes: {{ data: }}"));
+    sandbox.write(".env", format!("ADMIN_PASSWORD={PASSWORD}"));
+    sandbox.line("init --force --host-programs", 0);
+    let screen = sandbox.record(&format!("{LOGIN} && send $SEEDSTORM_URL/cards"), 0);
+    assert!(screen.contains("Every step repeats") && !sandbox.path("visit.secrets").exists(), "{screen}");
+    assert!(!(screen + &sandbox.read("visit.toml") + &sandbox.read("seedstorm.toml")).contains(PASSWORD));
+}
+
+#[test]
+fn what_a_script_has_started_ends_with_it() {
+    let sandbox = board("", "");
+    let child = "trap 'touch ended; exit' TERM; touch began; while :; do sleep 0.1; done";
+    let script = format!("({child}) >/dev/null 2>&1 & until [ -e began ]; do sleep 0.1; done; {LOGIN}");
+    let screen = sandbox.record(&script, 0);
+    assert!(sandbox.path("ended").exists(), "{screen}");
 }
 
 #[test]

@@ -1,0 +1,97 @@
+//! The user's own secrets, which no system file holds. A recording needs them, since the user logs in with the password that
+//! they know.
+
+use crate::draft::{Draft, Options, compose};
+use crate::file::read_small;
+use crate::{FileError, System};
+use std::collections::BTreeMap;
+use std::fmt::Write;
+use std::path::Path;
+
+/// How the variables begin that take the place of stand-ins. A name like this keeps their values out of all output.
+const VARIABLE: &str = "SEEDSTORM_SECRET";
+
+/// The secrets of a Compose file and its `.env`, by the stand-ins that a system file has for them.
+#[derive(Default)]
+pub struct StandIns(BTreeMap<String, String>);
+
+impl StandIns {
+    /// Those that `init` would make in the `directory`, and that the `text` of its system file has.
+    pub fn find(directory: &Path, text: &str) -> Self {
+        let options = Options::of_this_process();
+        let draft = compose::is_here(directory, &options).then(|| Draft::of_project(directory, &options));
+        let mut all = draft.and_then(Result::ok).map(|draft| draft.secrets).unwrap_or_default();
+        all.retain(|stand_in, secret| places(text, stand_in).next().is_some() && !secret.contains("${"));
+        StandIns(all)
+    }
+
+    /// What the system file has in the place of a secret.
+    pub fn of(&self, secret: &str) -> Option<&String> {
+        self.0.iter().find(|(_, own)| *own == secret).map(|(stand_in, _)| stand_in)
+    }
+
+    /// The system of the file at `path`, with the secrets in the places of their stand-ins, and without its visit.
+    ///
+    /// # Errors
+    /// As [`System::read`].
+    pub fn read_the_system(&self, path: &Path) -> Result<System, FileError> {
+        let (text, values) = self.restore(&read_small(path)?);
+        System::read_before_a_visit(path, &text, values)
+    }
+
+    /// The `text` with a variable for each stand-in, and the values of those.
+    fn restore(&self, text: &str) -> (String, BTreeMap<String, Option<String>>) {
+        let (mut text, mut values) = (text.to_owned(), BTreeMap::new());
+        for (stand_in, secret) in &self.0 {
+            for start in Vec::from_iter(places(&text, stand_in)).into_iter().rev() {
+                let end = start + stand_in.len();
+                let is_in_a_url = text[..start].ends_with(':') && text[end..].starts_with('@');
+                let name = format!("{VARIABLE}_{}", values.len());
+                text.replace_range(start..end, &format!("${{env:{name}}}"));
+                values.insert(name, Some(if is_in_a_url { escaped(secret) } else { secret.clone() }));
+            }
+        }
+        (text, values)
+    }
+}
+
+/// Where a text has a stand-in, and not a longer one that begins or ends like it.
+fn places<'t>(text: &'t str, stand_in: &'t str) -> impl Iterator<Item = usize> + 't {
+    text.match_indices(stand_in).map(|(start, _)| start).filter(move |start| {
+        let (before, after) = (&text[..*start], &text[start + stand_in.len()..]);
+        // A short option such as MySQL's `-p` has its value right behind it.
+        let follows_a_word =
+            before.ends_with(char::is_alphanumeric) && stand_in.starts_with(char::is_numeric);
+        let is_numbered = after.strip_prefix('-').is_some_and(|rest| rest.starts_with(char::is_numeric));
+        !follows_a_word && !is_numbered && !after.starts_with(char::is_alphanumeric)
+    })
+}
+
+/// As the password of a URL.
+fn escaped(secret: &str) -> String {
+    secret.bytes().fold(String::new(), |mut text, byte| {
+        match byte.is_ascii_alphanumeric() || b"-._~%".contains(&byte) {
+            true => text.push(byte.into()),
+            false => _ = write!(text, "%{byte:02X}"),
+        }
+        text
+    })
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn each_stand_in_gives_way_to_its_own_secret_and_in_a_url_to_its_escapes() {
+        let pairs = [("simulated-secret", "p@ss word"), ("simulated-secret-2", "other"), ("1003", "4711")];
+        let stand_ins =
+            StandIns(pairs.map(|(stand_in, secret)| (stand_in.to_owned(), secret.to_owned())).into());
+        let (mut text, values) = stand_ins
+            .restore("-psimulated-secret db://app:simulated-secret@db simulated-secret-2 1003 21003 10035");
+        for (name, value) in values {
+            text = text.replace(&format!("${{env:{name}}}"), &value.unwrap());
+        }
+        assert_eq!(text, "-pp@ss word db://app:p%40ss%20word@db other 4711 21003 10035");
+    }
+}
