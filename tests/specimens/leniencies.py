@@ -70,7 +70,8 @@ def system(plot: str) -> str:
         text += program("worker", 'ready.log = "started"')
     if plot in ("failed call", "single callback", *OF_SERVICE):
         text += program("provider", "external = true\nready.tcp = 8080")
-    return text + '[workload]\nkind = "flows"\nprotocol = "http"\nmachines = "api"\nport = 8080\nscenario = "visit.toml"\n'
+    text += '[workload]\nkind = "flows"\nprotocol = "http"\n'
+    return text + 'machines = "api"\nport = 8080\nscenario = "visit.toml"\n'
 
 
 def write(spec: Spec, directory: Path) -> None:

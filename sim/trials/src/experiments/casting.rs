@@ -96,13 +96,13 @@ pub(super) fn leave_out(all: &mut Rehearsal, answers: &[(Answer, Walk)], restles
         2 * count(&pages) > pages.len().max(2) || is_in_all
     };
     let usual = Footprint::from_iter(touches.iter().filter(is_usual).cloned());
-    // If the steps change nothing else, then this is their data.
+    // If the steps change nothing else, then this is their data. Without a page or a store, it may well be even if they do.
     let is_file = |(asset, _): &(Asset, _)| matches!(asset, Asset::File(..));
-    all.bookkeeping = if usual.len() < touches.len() || !pages.is_empty() && usual.iter().all(is_file) {
-        usual
-    } else {
-        Footprint::new()
+    let is_beside_the_data = match pages.is_empty() {
+        true => usual.len() < touches.len() && !touches.iter().all(is_file),
+        false => usual.len() < touches.len() || usual.iter().all(is_file),
     };
+    all.bookkeeping = if is_beside_the_data { usual } else { Footprint::new() };
     // A file without a name is gone with its process, as the one is by which a worker of gunicorn shows that it lives.
     let is_unlinked =
         |(asset, _): &(Asset, _)| matches!(asset, Asset::File(_, path) if path.ends_with(" (deleted)"));
@@ -237,6 +237,17 @@ mod tests {
     use crate::fixtures::{DATABASE, REDIS, WEB, WORKER, event, rehearsal, step_that_adds_to, write};
     use seedstorm_load::walk::Reply;
     use seedstorm_protocols::Statement;
+
+    #[test]
+    fn a_file_that_every_post_writes_is_data_although_one_of_them_also_fills_a_cache() {
+        let file = |path: &str| (Asset::File(WEB, path.into()), Touch::Updated(String::new()));
+        let step =
+            StepProfile { status: Some(200), changes: [file("/data/all")].into(), ..StepProfile::default() };
+        let mut all = rehearsal(vec![step; 4]);
+        all.profiles[0].changes.insert(file("/data/cache"));
+        leave_out(&mut all, &vec![Default::default(); 4], &Footprint::new());
+        assert!(all.bookkeeping.is_empty());
+    }
 
     #[test]
     fn a_page_keeps_only_its_own_changes_if_a_job_happens_to_run_meanwhile() {
