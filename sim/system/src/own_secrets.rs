@@ -1,13 +1,15 @@
 //! The user's own secrets, which no system file holds. A recording needs them, since the user logs in with the password that
 //! they know.
 
-use crate::draft::{Draft, Options, compose};
+use crate::draft::{Draft, Options, compose, is_distinct, stand_in};
 use crate::file::read_small;
 use crate::{FileError, System};
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::fmt::Write;
 use std::path::Path;
 
+/// So many secrets may have left the Compose file since `init`.
+const MOST_SHIFT: usize = 50;
 /// How the variables begin that take the place of stand-ins. A name like this keeps their values out of all output.
 const VARIABLE: &str = "SEEDSTORM_SECRET";
 
@@ -20,9 +22,27 @@ impl StandIns {
     pub fn find(directory: &Path, text: &str) -> Self {
         let options = Options::of_this_process();
         let draft = compose::is_here(directory, &options).then(|| Draft::of_project(directory, &options));
-        let mut all = draft.and_then(Result::ok).map(|draft| draft.secrets).unwrap_or_default();
-        all.retain(|stand_in, secret| places(text, stand_in).next().is_some() && !secret.contains("${"));
+        let Some(Ok(draft)) = draft else { return StandIns::default() };
+        let mut all = BTreeMap::new();
+        for (own, secret) in draft.secrets.iter().filter(|(_, secret)| !secret.contains("${")) {
+            // Stand-ins are numbered, so a secret that was added since `init` has shifted them. The name before each has not.
+            let names = BTreeSet::from_iter(names_before(&draft.text, own));
+            let numbered = (0..draft.secrets.len() + MOST_SHIFT).map(|number| stand_in(secret, number));
+            let mut candidates = [own.clone()].into_iter().chain(numbered);
+            let found = candidates.find(|other| names_before(text, other).any(|name| names.contains(name)));
+            all.extend(found.map(|stand_in| (stand_in, secret.clone())));
+        }
         StandIns(all)
+    }
+
+    /// A visit's `text` with a stand-in for each secret that cannot be anything else, under whichever name it was sent.
+    pub fn hide(&self, text: &str) -> String {
+        self.0
+            .iter()
+            .filter(|(_, secret)| is_distinct(secret))
+            .fold(text.to_owned(), |text, (stand_in, secret)| {
+                text.replace(secret, stand_in).replace(&escaped(secret), stand_in)
+            })
     }
 
     /// What the system file has in the place of a secret.
@@ -67,6 +87,13 @@ fn places<'t>(text: &'t str, stand_in: &'t str) -> impl Iterator<Item = usize> +
     })
 }
 
+/// The word before each of those places, such as the name of a variable.
+fn names_before<'t>(text: &'t str, stand_in: &'t str) -> impl Iterator<Item = &'t str> {
+    let is_a_gap = |letter: char| !letter.is_alphanumeric() && letter != '_';
+    places(text, stand_in)
+        .filter_map(move |start| text[..start].trim_end_matches(is_a_gap).rsplit(is_a_gap).next())
+}
+
 /// As the password of a URL.
 fn escaped(secret: &str) -> String {
     secret.bytes().fold(String::new(), |mut text, byte| {
@@ -81,6 +108,17 @@ fn escaped(secret: &str) -> String {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn a_secret_is_hidden_under_any_name_unless_it_may_be_a_word() {
+        let pairs = [("one", "Velvet otter 77"), ("two", "postgres")];
+        let stand_ins =
+            StandIns(pairs.map(|(stand_in, secret)| (stand_in.to_owned(), secret.to_owned())).into());
+        assert_eq!(
+            stand_ins.hide("Velvet otter 77 ?a=Velvet%20otter%2077 /postgres"),
+            "one ?a=one /postgres"
+        );
+    }
 
     #[test]
     fn each_stand_in_gives_way_to_its_own_secret_and_in_a_url_to_its_escapes() {

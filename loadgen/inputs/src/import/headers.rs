@@ -1,7 +1,7 @@
 //! The recorded headers that a replay does not send as they were.
 
 /// They belong to one connection, or to one hop of it (RFC 9110, 7.6.1).
-const OF_A_CONNECTION: [&str; 11] = [
+const OF_A_CONNECTION: [&str; 12] = [
     "alt-used",
     "http2-settings",
     "keep-alive",
@@ -9,6 +9,8 @@ const OF_A_CONNECTION: [&str; 11] = [
     "proxy-connection",
     "sec-websocket-extensions",
     "sec-websocket-key",
+    // `record` gives the offer of compression this name.
+    "sec-websocket-suppressed",
     "sec-websocket-version",
     "te",
     "trailer",

@@ -1,7 +1,9 @@
 //! The messages by which the ends of a WebSocket show that they are still there. Their rhythm tells them, and no word does.
 
 use super::har::text;
+use super::recording::is_token;
 use super::websocket::{data, is_sent, time_ms};
+use seedstorm_template::secrets::find;
 use serde_json::Value;
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -82,17 +84,26 @@ impl Heartbeats {
                 && next.iter().all(is_prompt);
             if is_answered {
                 let (reply, repeated) = pattern(&texts(&next));
-                if parts.starts_with(&repeated) && comes_unasked(messages, places) {
+                if parts.starts_with(&repeated)
+                    && is_plain(&message)
+                    && is_plain(&reply)
+                    && comes_unasked(messages, places)
+                {
                     found.places.extend(places.iter().chain(&next));
                     found.replies.insert(message, reply);
                 }
-            } else if is_steady(messages, places) && comes_unasked(messages, places) {
+            } else if is_plain(&message) && is_steady(messages, places) && comes_unasked(messages, places) {
                 found.places.extend(places);
                 found.replies.insert(message, String::new());
             }
         }
         found
     }
+}
+
+/// A message with a secret or a token stays a step, where that is hidden or linked.
+fn is_plain(text: &str) -> bool {
+    find::in_text(text).is_empty() && !text.split(|letter: char| !letter.is_alphanumeric()).any(is_token)
 }
 
 /// Whether most of these messages come after a silence, unlike answers.

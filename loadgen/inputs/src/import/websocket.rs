@@ -22,7 +22,8 @@ pub(super) fn is_sent(message: &Value) -> bool {
 }
 
 pub(super) fn time_ms(message: &Value) -> i64 {
-    (number(&message["time"]) * 1000.0).round() as i64
+    // Any two can be subtracted.
+    (number(&message["time"]) * 1000.0).round().clamp(0.0, 1e18) as i64
 }
 
 /// The one with the request's id, and how it is recognised if it is not the first; or else the first.

@@ -41,6 +41,7 @@ mod workloads;
 use crate::FileError;
 pub(crate) use forms::stand_in;
 pub use options::{Images, Options};
+pub(crate) use stand_ins::is_distinct;
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 use std::time::Duration;

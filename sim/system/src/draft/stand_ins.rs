@@ -21,7 +21,7 @@ pub(crate) struct StandIns {
 }
 
 /// It cannot be anything but the secret, whereas `postgres` may be the password and the user at once.
-pub(super) fn is_distinct(secret: &str) -> bool {
+pub(crate) fn is_distinct(secret: &str) -> bool {
     secret.len() >= 12 || secret.len() >= 8 && is_mixed(secret)
 }
 

@@ -72,7 +72,15 @@ fn add_row(all: &mut Vec<(String, Row)>, list: String, value: &Value) {
 /// The body of a reply as JSON: itself, the texts of a page by their elements, its lines, or its length and its hash.
 pub(crate) fn of_body(body: &[u8]) -> Value {
     let Some(text) = text_of(body) else { return json!({ "bytes": body.len(), "hash": short_hash(body) }) };
-    parse(&text).unwrap_or_else(|| match text.trim_start().starts_with('<') {
+    // A packet of Socket.IO has a number before its list.
+    let (number, rest) =
+        text.split_at(text.len() - text.trim_start_matches(|it: char| it.is_ascii_digit()).len());
+    let packet = || {
+        Some(
+            json!({ "packet": number, "data": parse(rest).filter(|data| data.is_array() || data.is_object())? }),
+        )
+    };
+    parse(&text).or_else(packet).unwrap_or_else(|| match text.trim_start().starts_with('<') {
         true => of_page(&text),
         false => text.lines().collect(),
     })

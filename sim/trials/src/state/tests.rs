@@ -32,6 +32,12 @@ fn a_row_too_many_is_a_tombstone_only_if_it_lacks_the_amount_of_a_usual_one() {
 }
 
 #[test]
+fn a_packet_of_socket_io_has_the_columns_of_its_list() {
+    assert_eq!(of_body(br#"431[{"ok":true}]"#), json!({ "packet": "431", "data": [{ "ok": true }] }));
+    assert_eq!([of_body(b"40"), of_body(b"3 apples")], [json!(40), json!(["3 apples"])]);
+}
+
+#[test]
 fn times_and_tokens_are_masked_unasked() {
     let masks = Masks::new(&table(&[json!({ "id": 1 })]), NOW_MS);
     for (one, other) in [

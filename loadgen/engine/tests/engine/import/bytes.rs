@@ -8,7 +8,7 @@ use proptest::prelude::*;
 use seedstorm_load::{Capture, Script};
 use serde_json::json;
 use std::collections::BTreeMap;
-use std::io::{BufRead, BufReader, Read, Write};
+use std::io::{BufRead, BufReader, Write};
 use std::net::TcpListener;
 use std::thread;
 
@@ -64,7 +64,7 @@ impl Request {
 fn bodies() -> impl Strategy<Value = (String, Vec<u8>)> {
     let typed = |media_type: &'static str| move |body: String| (media_type.to_owned(), body.into_bytes());
     let field = "[a-d]{1,2}=([a-z*~@.+-]|%20|%C3%A4|%E4){0,6}";
-    let more = "(; filename=\"a.txt\"(; filename\\*=utf-8''%C3%A4)?)?(\r\nContent-Type: text/plain)?(\r\nX-Part: 1)?";
+    let more = "(; filename=\"[aä ;]{1,3}\\.txt\"(; filename\\*=utf-8''%C3%A4)?)?(\r\nContent-Type: text/plain)?(\r\nX-Part: 1)?";
     let part = ("[a-d]", more, vec(any::<u8>(), 0..9)).prop_map(|(name, more, contents)| {
         let head = format!("--{BOUNDARY}\r\nContent-Disposition: form-data; name=\"{name}\"{more}\r\n\r\n");
         [head.as_bytes(), &contents, b"\r\n"].concat()

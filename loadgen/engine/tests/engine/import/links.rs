@@ -194,6 +194,7 @@ fn a_heartbeat_is_known_by_its_rhythm_and_by_no_word() {
     for (said, heartbeats, bodies) in [
         ("0>add 0<ok 5<knock:98! 5>here:98 10<knock:103! 10>here:103", json!({"knock:…!": "here:…"}), 1),
         ("0>add 0<ok 5<tick 10<tick 12>add 12<ok 15<tick", json!({"tick": ""}), 2),
+        (r#"0>add 0<ok 5<knock 5>{"token":"Kx93hQ7b"} 10<knock 10>{"token":"Kx93hQ7b"}"#, Value::Null, 3),
         ("0>ping 1<pong 1>ping 2<pong 2>ping 3<pong", Value::Null, 3),
         ("0>ping 0<pong 5>ping 5<pong 10>ping 10<pong", Value::Null, 3),
     ] {

@@ -26,6 +26,7 @@ mod values;
 
 pub use hosts::Selection;
 pub(super) use multipart::{is_garbled, is_text};
+pub(super) use pages::is_token;
 
 use super::ImportError;
 use super::draft::{Draft, Extraction, Message, Part, Provenance, Purpose, Step};

@@ -52,7 +52,9 @@ fn split(
         let name = parameter(disposition, "name")?;
         let (filename, content_type) = (parameter(disposition, "filename"), field("content-type"));
         let head = head.trim_start().replace(newline, "\r\n");
-        let head = Some(head).filter(|head| Some(head) != usual_head(name, filename, content_type).as_ref());
+        let is_well_formed = head.lines().all(|line| line.contains(':') && !line.contains('\r'));
+        let is_usual = usual_head(name, filename, content_type).is_some_and(|usual| usual == head);
+        let head = (is_well_formed && !is_usual).then_some(head);
         Some(Part { head, ..new(name, value, filename, content_type) })
     };
     sections.map(part).collect::<Option<Vec<_>>>().filter(|parts| !parts.is_empty())

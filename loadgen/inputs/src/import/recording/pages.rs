@@ -23,7 +23,7 @@ const CONTEXT_MAX: usize = 24;
 const SKIPPED_MAX: usize = 200;
 
 /// Whether a value looks as if a program had drawn it.
-pub(super) fn is_token(value: &str) -> bool {
+pub(in crate::import) fn is_token(value: &str) -> bool {
     let has = |test: fn(&u8) -> bool| value.as_bytes().iter().any(test);
     value.len() >= 16
         && value.bytes().all(|byte| byte.is_ascii_alphanumeric() || b"-_.~+/=%:|".contains(&byte))

@@ -83,9 +83,10 @@ impl Record {
         let stand_ins = StandIns::find(&file.with_file_name(""), &text);
         let scenario = SystemScenario::new(stand_ins.read_the_system(&file)?);
         let (capture, trouble) = session::serve(&scenario, self.port, &self.command)?;
-        let Recorded { text: mut draft, secrets, recheck } = capture
+        let Recorded { text: draft, secrets, recheck } = capture
             .visit(&Default::default())
             .map_err(|error| anyhow!(trouble.clone().unwrap_or(format!("nothing was recorded: {error}"))))?;
+        let mut draft = stand_ins.hide(&draft);
         let stack = text.lines().filter(|it| !it.trim_start().starts_with('#')).collect::<String>()
             + &capture.scripts();
         let is_public = |value: &str| value.len() >= SHORTEST_KEY && stack.contains(value);
@@ -116,7 +117,7 @@ impl Record {
             eprintln!(
                 "\nSome steps send values that their replies no longer have. Trying again with those linked."
             );
-            let linked = capture.visit(&links)?.text;
+            let linked = stand_ins.hide(&capture.visit(&links)?.text);
             let second = match passed.is_empty() {
                 true => self.try_it(&file, &linked, &defaults, &own)?,
                 false => {

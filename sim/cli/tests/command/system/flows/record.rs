@@ -62,20 +62,25 @@ fn a_password_that_the_system_insists_on_is_kept_out_of_the_visit() {
     assert_eq!(sandbox.read(".gitignore"), "target\n*.secrets\n");
     assert!(!sandbox.line("test --dry-run", 0).contains(PASSWORD));
     let wrong = Outcome::of(sandbox.command(&["test", "--dry-run"]).env("PASSWORD", "not-the-Passw0rd"));
-    assert!(wrong.exits_with(2).contains("It sends a password."));
+    assert!(wrong.exits_with(2).contains("It sends a password,"));
 }
 
 #[test]
 fn the_user_logs_in_with_the_password_of_their_env_file_and_the_visit_has_its_stand_in() {
-    let sandbox = board("", "");
+    // The usual one stands in the page of the board, of which `init` would make a copy.
+    let (sandbox, own) = (board("", ""), "my-0wn-Passphrase");
     let service = "image: python, command: [/usr/bin/python3, -S, -B, /app/board.py], ports: ['8080:8080'], \
         environment: { ADMIN_PASSWORD: '${ADMIN_PASSWORD}' }, volumes: ['./board.py:/app/board.py:ro', 'data:/data']";
     sandbox.write("compose.yaml", format!("services: {{ web: {{ {service} }} }}\nvolumes: {{ data: }}"));
-    sandbox.write(".env", format!("ADMIN_PASSWORD={PASSWORD}"));
+    sandbox.write(".env", format!("ADMIN_PASSWORD={own}"));
     sandbox.line("init --force --host-programs", 0);
-    let screen = sandbox.record(&format!("{LOGIN} && send $SEEDSTORM_URL/cards"), 0);
+    // A further secret shifts the numbers of the stand-ins.
+    let further = "environment: { ACME_API_KEY: '${ACME_API_KEY}',";
+    sandbox.write("compose.yaml", sandbox.read("compose.yaml").replace("environment: {", further));
+    sandbox.write(".env", format!("ADMIN_PASSWORD={own}\nACME_API_KEY=my-0wn-Ap1-key-000"));
+    let screen = sandbox.record(&format!("{} && send $SEEDSTORM_URL/cards", LOGIN.replace(PASSWORD, own)), 0);
     assert!(screen.contains("Every step repeats") && !sandbox.path("visit.secrets").exists(), "{screen}");
-    assert!(!(screen + &sandbox.read("visit.toml") + &sandbox.read("seedstorm.toml")).contains(PASSWORD));
+    assert!(!(screen + &sandbox.read("visit.toml") + &sandbox.read("seedstorm.toml")).contains(own));
 }
 
 #[test]
