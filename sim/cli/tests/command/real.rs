@@ -107,6 +107,15 @@ ready = { tcp = 8080 }
 }
 
 #[test]
+fn a_program_in_the_temporary_directory_brings_its_installation() {
+    let (sandbox, environment) = (Sandbox::new(), Sandbox::new());
+    environment.write("lib/serve", r#"exec "$@""#);
+    environment.write("bin/start", r#". "$(dirname "$0")/../lib/serve""#);
+    let start = format!(r#"["/bin/sh", {:?}, "${{seedstorm}}""#, environment.path("bin/start"));
+    sandbox.passes(&[&STORE.replace(r#"["${seedstorm}""#, &start), SET].concat(), &[]);
+}
+
+#[test]
 fn an_upgrade_and_operations_are_carried_out() {
     let sandbox = Sandbox::new();
     let machine = r#"

@@ -4,7 +4,7 @@ use super::RealLoad;
 use super::disks;
 use super::error::RealError;
 use super::history::History;
-use super::host::{Host, Launch, Layout, Scratch};
+use super::host::{Host, Launch, Layout, Scratch, installations};
 use super::images::Unpacked;
 use super::isolation;
 use super::log::Log;
@@ -277,7 +277,9 @@ fn layout(system: &System, launcher: &Launcher, name: &str, process: &Process) -
     let named = named.filter(|path| path.is_file() && !path.starts_with(Path::new(DATA)));
     // One such as `../app` is the host's. One such as `/var/lib/app` is the machine's own.
     let working = Some(process.directory.clone()).filter(|path| path.starts_with(&system.directory));
-    let of_host = searched.filter(|path| path.is_absolute()).chain(named).chain(working);
+    let programs = Vec::from_iter(searched.filter(|path| path.is_absolute()).chain(named));
+    let of_host =
+        programs.iter().flat_map(|path| installations(path)).chain(programs.iter().cloned()).chain(working);
     // The file may hand the binary on in a variable or a script, so that no command names it.
     let of_host = of_host.chain(launcher.places.binary.clone()).filter(|_| process.image.is_none());
     Layout {

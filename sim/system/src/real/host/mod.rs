@@ -15,7 +15,7 @@ mod scratch;
 
 pub use helper::serve_as_helper;
 pub(super) use process::{Exit, Running};
-pub(super) use root::Layout;
+pub(super) use root::{Layout, installations};
 pub(super) use scratch::Scratch;
 
 use helper::Role;

@@ -113,6 +113,18 @@ impl Layout {
     }
 }
 
+/// As in the simulation, a program in a `bin` directory brings its whole installation, such as a virtual environment. That
+/// holds for a link to it too.
+pub(in crate::real) fn installations(program: &Path) -> impl Iterator<Item = PathBuf> {
+    let around = |path: PathBuf| {
+        let bin = path.ancestors().take(2).find(|above| above.ends_with("bin") || above.ends_with("sbin"))?;
+        let is_private =
+            |top: &&Path| top.parent().is_some_and(|parent| PRIVATE.iter().any(|it| parent.starts_with(it)));
+        bin.parent().filter(is_private).map(Path::to_owned)
+    };
+    [program.to_owned()].into_iter().chain(program.canonicalize()).filter_map(around)
+}
+
 /// `path` inside `root`, which `..` does not leave.
 fn below(root: &Path, path: &Path) -> PathBuf {
     let mut inner = PathBuf::new();
