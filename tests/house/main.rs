@@ -9,6 +9,7 @@ mod budgets;
 mod builds;
 mod circles;
 mod documents;
+mod messages;
 mod parity;
 mod ports;
 mod source;

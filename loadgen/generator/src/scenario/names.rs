@@ -162,7 +162,7 @@ impl Names {
         let columns: Vec<String> = table.columns.iter().map(spelling).collect();
         // Errors list the names, and those of a file without a header are its cells.
         if !columns.iter().any(|name| used.contains(&**name)) {
-            let reason = "no placeholder names a column of this file; if it has no header, add `columns = [\"user\", …]`";
+            let reason = "no placeholder names a column of this file; if it has no header, add `columns = [\"user\", \"password\"]`";
             return Err(Fault::at(&data.file, reason));
         }
         self.tables.push((table, data.order));

@@ -216,7 +216,8 @@ impl SystemScenario {
             "Operations overlapped in a run that failed. If yours never do, give them `overlap = false`.";
         let long = "A run that failed had a long fault, or clocks that went far back. `longest` in [faults] limits both.";
         let is_long = !leeway.outage.is_zero() || leeway.clock_lag > self.system.faults.recovery;
-        let moved = "A machine got a new address in a run that failed. If yours never do, set `without = [\"new_address\"]`.";
+        let moved = "A machine got a new address in a run that failed. If yours never do, set `without = [\"new_address\"]` \
+                     in [faults].";
         let has_moved = plan.faults.iter().any(|fault| fault.kind.kind() == Kind::NewAddress);
         [(notes.roster.have_overlapped, overlap), (is_long, long), (has_moved, moved)]
             .into_iter()
