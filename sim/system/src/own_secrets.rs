@@ -56,19 +56,30 @@ impl StandIns {
     /// As [`System::read`].
     pub fn read_the_system(&self, path: &Path) -> Result<System, FileError> {
         let (text, values) = self.restore(&read_small(path)?);
-        System::read_before_a_visit(path, &text, values)
+        System::read_before_a_visit(
+            path,
+            &text,
+            values.into_iter().map(|(name, value)| (name, Some(value))).collect(),
+        )
     }
 
-    /// The `text` with a variable for each stand-in, and the values of those.
-    fn restore(&self, text: &str) -> (String, BTreeMap<String, Option<String>>) {
+    /// Those that a `visit` does not send.
+    #[must_use]
+    pub fn beside(&self, visit: &str) -> Self {
+        StandIns(self.0.clone().into_iter().filter(|(stand_in, _)| !visit.contains(stand_in)).collect())
+    }
+
+    /// The `text` of a system file with a variable for each stand-in, and the values of those.
+    pub fn restore(&self, text: &str) -> (String, BTreeMap<String, String>) {
         let (mut text, mut values) = (text.to_owned(), BTreeMap::new());
         for (stand_in, secret) in &self.0 {
             for start in Vec::from_iter(places(&text, stand_in)).into_iter().rev() {
                 let end = start + stand_in.len();
                 let is_in_a_url = text[..start].ends_with(':') && text[end..].starts_with('@');
-                let name = format!("{VARIABLE}_{}", values.len());
+                let mut names = (0..).map(|number| format!("{VARIABLE}_{number}"));
+                let name = names.find(|name| !text.contains(name)).unwrap_or_default();
                 text.replace_range(start..end, &format!("${{env:{name}}}"));
-                values.insert(name, Some(if is_in_a_url { escaped(secret) } else { secret.clone() }));
+                values.insert(name, if is_in_a_url { escaped(secret) } else { secret.clone() });
             }
         }
         (text, values)
@@ -128,7 +139,7 @@ mod tests {
         let (mut text, values) = stand_ins
             .restore("-psimulated-secret db://app:simulated-secret@db simulated-secret-2 1003 21003 10035");
         for (name, value) in values {
-            text = text.replace(&format!("${{env:{name}}}"), &value.unwrap());
+            text = text.replace(&format!("${{env:{name}}}"), &value);
         }
         assert_eq!(text, "-pp@ss word db://app:p%40ss%20word@db other 4711 21003 10035");
     }

@@ -17,6 +17,13 @@ pub(crate) const NO_FLOW: &str = "the file has no workload with kind = \"flows\"
 /// Images come with these, so they are nobody's secret.
 const DEFAULTS: [&str; 8] = ["admin", "admin123", "changeme", "demo", "guest", "password", "secret", "test"];
 
+/// The variables in the `text` of a file of [`SECRETS`].
+pub fn parse_secrets(text: &str) -> BTreeMap<String, String> {
+    let words = shlex::split(text).unwrap_or_default();
+    let pairs = words.iter().filter_map(|word| word.split_once('='));
+    pairs.map(|(name, value)| (name.to_owned(), value.to_owned())).collect()
+}
+
 /// The first workload of flows, and the end of its `kind`.
 fn workload(text: &str) -> Option<(DeTable<'_>, usize)> {
     let file = DeTable::parse(text).ok()?;

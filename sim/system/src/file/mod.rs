@@ -42,10 +42,7 @@ pub(crate) fn read_small(path: &Path) -> Result<String, FileError> {
 fn kept_secrets(path: &Path, text: &str) -> BTreeMap<String, String> {
     let file =
         visit::scenario(text).map(|name| path.with_file_name("").join(name).with_extension(visit::SECRETS));
-    let lines = file.and_then(|file| read_small(&file).ok()).unwrap_or_default();
-    let words = shlex::split(&lines).unwrap_or_default();
-    let pairs = words.iter().filter_map(|word| word.split_once('='));
-    pairs.map(|(name, value)| (name.to_owned(), value.to_owned())).collect()
+    visit::parse_secrets(&file.and_then(|file| read_small(&file).ok()).unwrap_or_default())
 }
 
 impl System {

@@ -6,8 +6,10 @@
 //! | `script` | the command that makes it |
 //! | `secrets` | the file that has those for which no stand-in works |
 //! | `replay` | the visit on a fresh system |
+//! | `attempts` | replays with other secrets, until one works |
 //! | `sockets` | the connections of this host's clients |
 
+mod attempts;
 mod replay;
 mod script;
 mod secrets;
@@ -16,6 +18,7 @@ mod sockets;
 
 use super::locate::system_file;
 use anyhow::{Context, anyhow, bail, ensure};
+use attempts::Attempt;
 use replay::Replay;
 use seedstorm_console::{CancelToken, eprintln, print, println, read_text};
 use seedstorm_load::Recorded;
@@ -29,9 +32,6 @@ use std::io::Write;
 use std::os::unix::fs::PermissionsExt;
 use std::path::{Path, PathBuf};
 use tempfile::NamedTempFile;
-
-/// A shorter password may stand in a file by chance.
-const SHORTEST_KEY: usize = 8;
 
 #[derive(clap::Args)]
 pub(crate) struct Record {
@@ -87,21 +87,7 @@ impl Record {
             .visit(&Default::default())
             .map_err(|error| anyhow!(trouble.clone().unwrap_or(format!("nothing was recorded: {error}"))))?;
         let mut draft = stand_ins.hide(&draft);
-        let stack = text.lines().filter(|it| !it.trim_start().starts_with('#')).collect::<String>()
-            + &capture.scripts();
-        let is_public = |value: &str| value.len() >= SHORTEST_KEY && stack.contains(value);
-        let (mut defaults, mut replaced) = visit::defaults(&secrets, is_public);
-        // The system has had the user's own secrets, and has their stand-ins from now on.
-        for (name, stand_in) in
-            secrets.iter().filter_map(|(name, secret)| Some((name, stand_ins.of(secret)?)))
-        {
-            defaults.insert(name, stand_in.clone());
-            replaced.retain(|other| *other != name);
-            if let Some(text) = visit::with_another_value(&read_text(&file)?, name, stand_in) {
-                replace(&file, &text, None).with_context(|| format!("cannot change {}", file.display()))?;
-            }
-        }
-        let own = BTreeMap::from_iter(replaced.into_iter().map(|it| (it, &secrets[it])));
+        let (defaults, mut own) = secrets::defaults(&file, &capture.scripts(), &secrets, &stand_ins)?;
         self.write(&file, &draft, &defaults, &[])?;
         let steps = draft.matches("\n[[flow.step]]").count();
         println!("\nwrote {} with {steps} steps, and named it in {}", path.display(), file.display());
@@ -112,6 +98,20 @@ impl Record {
             bail!("{trouble}\nThe visit has all that was recorded until then.");
         }
         let (mut replay, mut passed) = self.try_it(&file, &draft, &defaults, &own)?;
+        let (restored, of_the_system) = stand_ins.beside(&read_text(&path)?).restore(&read_text(&file)?);
+        // The system may have a hash of the password, for which no stand-in works.
+        if !replay.is_usable && !replay.replies.is_empty() && !own.is_empty() && !of_the_system.is_empty() {
+            eprintln!("\nTrying again with the secrets of your Compose file too.");
+            let all = BTreeMap::from_iter(own.clone().into_iter().chain(&of_the_system));
+            let attempt =
+                Attempt { system: Some(restored), passed: own.keys().copied().collect(), variables: &all };
+            if let Some(better) =
+                self.try_instead(&file, (&draft, &defaults), &attempt, (&replay, &passed))?
+            {
+                (replay, passed) = (better, attempt.passed);
+                own = all;
+            }
+        }
         let links = recheck.missing_links(&replay.replies);
         if !links.is_empty() {
             eprintln!(
@@ -196,38 +196,6 @@ impl Record {
             if unlike.is_empty() && replay.failed == Some(0) { "Every step" } else { "Every other step" };
         println!("{steps} repeats.\nnext: seedstorm test{named} --for 10m");
         Ok(0)
-    }
-
-    /// Replays the visit with stand-ins, and if that fails with the user's `own` secrets. Gives the better replay, and the
-    /// variables that have those.
-    fn try_it<'a>(
-        &self,
-        file: &Path,
-        draft: &str,
-        defaults: &BTreeMap<&String, String>,
-        own: &BTreeMap<&'a String, &String>,
-    ) -> anyhow::Result<(Replay, Vec<&'a String>)> {
-        self.write(file, draft, defaults, &[])?;
-        let stand_ins = Vec::from_iter(own.keys().map(|name| defaults[name].as_str()));
-        let first = if own.is_empty() { Replay::of(file, own)? } else { Replay::once(file, &stand_ins)? };
-        // The stand-ins are not to blame if the visit was never sent.
-        if first.failed == Some(0) || first.replies.is_empty() || own.is_empty() {
-            return Ok((first, Vec::new()));
-        }
-        eprintln!(
-            "\nThat was with stand-ins for the secrets that you have sent. Trying again with those themselves."
-        );
-        let (passed, before) = (Vec::from_iter(own.keys().copied()), read_text(file)?);
-        self.write(file, draft, defaults, &passed)?;
-        let (changed, second) = (read_text(file)?, Replay::of(file, own)?);
-        if second.is_better_than(&first) {
-            return Ok((second, passed));
-        }
-        // The user may have edited it meanwhile.
-        if read_text(file)? == changed {
-            replace(file, &before, None)?;
-        }
-        self.write(file, draft, defaults, &[]).map(|()| (first, Vec::new()))
     }
 
     /// The visit, and its name in the system `file`. The variables that are `passed` have no defaults.
