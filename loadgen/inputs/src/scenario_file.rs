@@ -50,6 +50,9 @@ pub struct Recording {
     /// When, in RFC 3339.
     #[serde(default, deserialize_with = "in_utc")]
     pub date: Option<Spanned<String>>,
+    /// Each has names of headers, separated by spaces, in the spelling and the order in which they are sent.
+    #[serde(default)]
+    pub header_orders: Vec<String>,
 }
 
 /// A time may have an offset, and TOML allows it without quotes.
@@ -129,6 +132,8 @@ pub struct Entry {
     /// The names of those whose letters are sent as one byte each.
     #[serde(default)]
     pub latin1_headers: Vec<String>,
+    /// Which of the recording's `header_orders` it has, from 1. Without it, that is the first.
+    pub header_order: Option<Spanned<usize>>,
     pub body: Option<Spanned<String>>,
     pub body_file: Option<Spanned<String>>,
     pub body_base64: Option<Spanned<String>>,

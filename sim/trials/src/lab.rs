@@ -121,10 +121,12 @@ pub trait Lab {
     fn note(&self, experiment: &impl Serialize, seen: &impl Serialize);
     /// `None` if the step lacks a value, or has a condition that does not hold.
     async fn send(&self, request: &Request, walk: &mut Walk) -> Option<Reply>;
-    /// Each message has a WebSocket of its own. From now on, those of these steps that belong to its session come first.
+    /// From now on, a WebSocket that is opened anew first gets those of these steps that belong to its session.
     fn set_openings(&self, steps: &BTreeSet<usize>);
-    /// From now on, a message goes over the socket that an earlier step has opened. Only one may be sent at a time.
-    fn keep_the_sockets(&self);
+    /// Closes all WebSockets. The next message of a session opens another.
+    async fn close_the_sockets(&self);
+    /// Opens those of the first user that the visit has open before this step.
+    async fn open_the_sockets(&self, step: usize, walk: &Walk);
 
     /// Gives access to what has been heard.
     fn with_trace<T>(&self, look: impl FnOnce(&mut Trace) -> T) -> T;

@@ -20,6 +20,7 @@ impl Setting {
         let kind = kinds::row(spec.kind)?;
         lab.with_trace(|trace| trace.key_names.clone_from(&self.rehearsal.key_names));
         (self.waits_for_jobs, self.starts_anew) = (kind.waits_for_jobs, kind.starts_anew);
+        self.loses_sockets = kind.breaks_connections && lab.steps().iter().any(|step| step.session.is_some());
         // Each tick may start a large program. A verdict has to pause them as its scout has: their statements would
         // change its injection points.
         if spec.points == Points::Likeliest {

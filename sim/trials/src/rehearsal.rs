@@ -68,10 +68,16 @@ pub(crate) struct StepProfile {
     pub(crate) has_only_errors: bool,
     #[serde(default)]
     pub(crate) is_unanswered: bool,
+    /// It belongs to the session of a WebSocket.
+    #[serde(default)]
+    pub(crate) is_in_a_session: bool,
     /// It is sent again until its reply matches.
     #[serde(default)]
     pub(crate) waits: bool,
     pub(crate) has_body: bool,
+    /// A fingerprint of its path and body, without numbers and tokens.
+    #[serde(default)]
+    pub(crate) request: u64,
     /// Those of its reply.
     #[serde(default)]
     pub(crate) columns: BTreeSet<String>,
@@ -210,6 +216,11 @@ impl Rehearsal {
     /// Whether a step shows the state, and is not known to change what it shows.
     pub(crate) fn can_be_reread(&self, step: usize) -> bool {
         self.profiles[step].shows && !(self.writes(step) && self.profiles[step].is_safe)
+    }
+
+    /// Whether the application has any that can be read.
+    pub(crate) fn has_stores(&self) -> bool {
+        !self.stores.accounts.is_empty() || !self.stores.sqlite.is_empty()
     }
 
     /// The steps that show the state.

@@ -62,8 +62,10 @@ impl Rehearsal {
         machines: &[String],
     ) -> Result<Remarks, Mistake<'r>> {
         let works = self.profiles.iter().any(|it| it.effect != Effect::Failed && it.failure.is_none());
-        let turned_away = self.profiles.iter().filter(|it| is_turned_away(it)).count();
-        let is_anonymous = 2 * turned_away >= self.reads().count();
+        let is_polled = |step: usize| self.is_a_progress_page(step) && !self.profiles[step].gives.is_empty();
+        let turned_away =
+            (0..).zip(&self.profiles).filter(|(step, it)| is_turned_away(it) && !is_polled(*step)).count();
+        let is_anonymous = 2 * turned_away >= self.reads().count().max(1);
         let is_needed = |step: usize, profile: &StepProfile| match source {
             _ if !works => true,
             Source::Written => true,

@@ -14,7 +14,7 @@ use std::time::Duration;
 pub struct Request {
     /// Its place in the flow.
     pub step: usize,
-    /// It goes to another machine, if the workload has one.
+    /// It goes to another machine if the workload has one, and a message goes over another WebSocket.
     pub is_rival: bool,
     pub(crate) body: Option<String>,
     /// Each text of the step, and what stands for it.
@@ -31,6 +31,12 @@ pub struct Request {
     pub(crate) leaps: usize,
     /// In a scene of service, its form is loaded again for each copy.
     pub(crate) reloads: bool,
+    /// The application is restarted before it.
+    pub(crate) follows_a_restart: bool,
+    /// The user [loses their sockets](crate::Setting::loses_sockets) before it, as before a retry, and not after it.
+    pub(crate) follows_a_reconnection: bool,
+    /// It is the next step of the visit, so it may open or close a WebSocket, and fails if that is lost.
+    pub is_in_turn: bool,
     /// These processes serve it, if they can.
     pub workers: Vec<Worker>,
 }
@@ -52,6 +58,11 @@ impl Request {
             (old.clone(), format!("{head}{number:03}{rest}"))
         };
         Request { replacements: self.replacements.iter().map(numbered).collect(), ..self.clone() }
+    }
+
+    /// Requests with the same number share the WebSockets of their sessions.
+    pub fn tab(&self) -> usize {
+        2 * usize::from(self.is_second) + usize::from(self.is_rival)
     }
 
     /// How it differs from its step.
@@ -334,6 +345,8 @@ pub(crate) enum Variation {
     Slow,
     /// The application is restarted first, and seeds its random generators from this number.
     RestartedBefore(u64),
+    /// This time passes first.
+    After(Duration),
     /// A day and an hour pass first.
     ADayLater,
     /// The replicas keep up.

@@ -34,6 +34,9 @@ pub struct Setting {
     /// Every scene begins with a first start, on empty disks.
     #[serde(default)]
     pub starts_anew: bool,
+    /// The visit has WebSockets, and every scene closes them after its requests.
+    #[serde(default)]
+    pub loses_sockets: bool,
     /// Machines that only run by the clock, and stand still while a scene waits for its jobs, unless the scene says otherwise.
     #[serde(default)]
     pub paused_schedulers: BTreeSet<usize>,
@@ -58,6 +61,13 @@ impl Setting {
     /// Whether its scenes last so long that no times can be compared, and that the reads add little to their cost.
     pub(crate) fn is_long(&self) -> bool {
         self.waits_for_jobs || self.starts_anew
+    }
+
+    /// The request as one that overlaps with the step.
+    pub(crate) fn as_a_rival(&self, request: Request) -> Request {
+        let is_a_message = |step: usize| self.rehearsal.profiles[step].is_in_a_session;
+        let is_rival = self.has_several_targets || is_a_message(self.step) && is_a_message(request.step);
+        Request { is_rival, ..request }
     }
 
     /// The step as it is on trial.

@@ -135,12 +135,19 @@ impl Rehearsal {
 
     /// The steps that are put on trial.
     pub fn tried(&self) -> Vec<usize> {
-        let mut counts = BTreeMap::new();
+        let (mut counts, actions) =
+            (BTreeMap::new(), Vec::from_iter((0..self.profiles.len()).map(|step| self.action(step))));
         let is_rare = |step: &usize| {
-            let action = self.action(*step);
+            let (action, profile) = (&actions[*step], &self.profiles[*step]);
             // Steps of which nothing is known are not known to be the same.
-            let name = (action.2.is_empty() && action.3.is_empty()).then(|| route(&self.profiles[*step]));
-            *counts.entry((action, name)).and_modify(|count| *count += 1).or_insert(1) <= MOST_OF_AN_ACTION
+            let name = (action.2.is_empty() && action.3.is_empty()).then(|| route(profile));
+            // On a route that serves several actions, the request chooses the code, and only statements would show which.
+            let is_a_sibling =
+                |other: &Action<'_>| (other.0, &other.1) == (action.0, &action.1) && other != action;
+            let request =
+                (!self.is_heard(*step) && actions.iter().any(is_a_sibling)).then_some(profile.request);
+            *counts.entry((action, name, request)).and_modify(|count| *count += 1).or_insert(1)
+                <= MOST_OF_AN_ACTION
         };
         let all = 0..self.profiles.len();
         let mut tried = Vec::from_iter(
@@ -333,7 +340,8 @@ impl Asset {
 
 #[cfg(test)]
 mod tests {
-    use super::is_named_like_a_login;
+    use super::*;
+    use crate::fixtures::{rehearsal, step_that_adds_to};
 
     #[test]
     fn only_whole_words_name_a_login() {
@@ -342,5 +350,21 @@ mod tests {
         assert!(logins.into_iter().all(is_named_like_a_login));
         let others = ["POST /assign-invoice", "POST /cataloging", "POST /signing/7", "PUT /blog_index"];
         assert!(!others.into_iter().any(is_named_like_a_login));
+    }
+
+    #[test]
+    fn requests_on_a_route_with_several_actions_are_alike_only_if_their_statements_show_it() {
+        let tried = |tables: [&str; 5], are_heard: bool| {
+            let step = |(request, table)| {
+                let mut step = StepProfile { path: "/rpc".into(), request, ..step_that_adds_to(table) };
+                step.own.retain(|_| are_heard);
+                step
+            };
+            rehearsal((0..).zip(tables).map(step).collect()).tried()
+        };
+        let several = ["notes", "notes", "notes", "notes", "orders"];
+        assert_eq!(tried(several, false), [0, 1, 2, 3, 4]);
+        assert_eq!(tried(several, true), [0, 1, 2, 4]);
+        assert_eq!(tried(["notes"; 5], false), [0, 1, 2]);
     }
 }

@@ -13,7 +13,7 @@ EDIT = """local doc = cjson.decode(r('GET', KEYS[1]) or '{}'); doc[ARGV[1]] = AR
     r('SET', KEYS[1], cjson.encode(doc)); if ARGV[3] then r('LPUSH', KEYS[2], 1) end"""
 SESSIONS = "cache"
 DATA = Path("/data")
-TICKS = 6 if PLOT == "slow janitor" else 2
+TICKS = 24 if PLOT == "slow janitor" else 2
 
 
 def edit(*words: str) -> None:

@@ -26,6 +26,8 @@ pub(crate) struct Message<'a> {
     lines: String,
     /// The names of those whose letters are sent as one byte each.
     pub(crate) latin1_headers: &'a [String],
+    /// The names of headers as they are spelled, in their order. Any others follow.
+    pub(crate) header_order: &'a [String],
     /// Those that were given as a header; a jar's join them.
     cookies: String,
     pub(crate) body: Option<Cow<'a, [u8]>>,
@@ -49,6 +51,7 @@ impl<'a> Message<'a> {
             path,
             lines,
             latin1_headers: &[],
+            header_order: &[],
             cookies,
             body: None,
             statuses: &[],
@@ -164,9 +167,29 @@ impl<'a> Message<'a> {
         if self.body.is_some() || !matches!(self.method, "GET" | "HEAD") {
             let _written = write!(out, "content-length: {}\r\n", body.len());
         }
+        if !self.header_order.is_empty() {
+            self.arrange(&mut out);
+        }
         out.extend_from_slice(b"\r\n");
         out.extend_from_slice(body);
         out
+    }
+
+    /// Gives the lines of a `head` after its first their recorded spelling and order.
+    fn arrange(&self, head: &mut Vec<u8>) {
+        let headers = head.split_off(head.iter().position(|byte| *byte == b'\n').map_or(0, |end| end + 1));
+        let mut lines = Vec::from_iter(headers.split_inclusive(|byte| *byte == b'\n'));
+        for name in self.header_order {
+            lines.retain(|line| match line.split_at_checked(name.len()) {
+                Some((own, rest @ [b':', ..])) if own.eq_ignore_ascii_case(name.as_bytes()) => {
+                    head.extend_from_slice(name.as_bytes());
+                    head.extend_from_slice(rest);
+                    false
+                }
+                _ => true,
+            });
+        }
+        lines.into_iter().for_each(|line| head.extend_from_slice(line));
     }
 
     fn write_headers(&self, out: &mut Vec<u8>) {

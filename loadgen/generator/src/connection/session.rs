@@ -59,6 +59,10 @@ impl Sessions {
         self.0.contains_key(&session)
     }
 
+    pub(crate) fn forget_the_lost(&mut self) {
+        self.0.retain(|_, socket| !socket.is_lost());
+    }
+
     pub(crate) fn close(&mut self, is_over: impl Fn(usize) -> bool) {
         self.0.retain(|session, _| !is_over(*session));
     }

@@ -83,7 +83,11 @@ fn identity(parts: &Parts<'_>) -> Vec<u8> {
 impl Socket {
     /// A request without a body only waits, so a message that has come before the end will do.
     pub(super) fn is_open_for(&self, parts: &Parts<'_>) -> bool {
-        if parts.body.is_empty() { self.can_receive() } else { !self.listener.is_aborted() }
+        if parts.body.is_empty() { self.can_receive() } else { !self.is_lost() }
+    }
+
+    pub(super) fn is_lost(&self) -> bool {
+        self.listener.is_aborted()
     }
 
     /// Sends the body of a request, and takes the next message unless the request prefers not to wait.
@@ -116,7 +120,7 @@ impl Socket {
 
     pub(super) fn can_receive(&self) -> bool {
         // The last that a listener leaves behind is why it ended.
-        !self.listener.is_aborted() || self.messages.len() > 1
+        !self.is_lost() || self.messages.len() > 1
     }
 
     /// The socket, or the answer with which the server refused it.

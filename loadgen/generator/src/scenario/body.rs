@@ -69,7 +69,10 @@ impl Body {
                 let fields = fields
                     .into_iter()
                     .map(|(name, value)| Ok([field_name(name, value)?, names.template(value)?]));
-                Self::Form { fields: fields.collect::<Result<_, Fault>>()?, is_recorded: setting.is_recorded }
+                Self::Form {
+                    fields: fields.collect::<Result<_, Fault>>()?,
+                    is_recorded: setting.recording.is_some(),
+                }
             }
             (None, None, None, Some(parts)) => {
                 let named = |one: &file::Part| part(one, field_name(one.name.get_ref(), &one.name)?, setting);

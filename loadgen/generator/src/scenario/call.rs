@@ -3,7 +3,7 @@
 use super::body::Body;
 use super::condition::Condition;
 use super::expected::Expected;
-use super::file::{Entry, Fault, Texts};
+use super::file::{Entry, Fault, Recording, Texts};
 use super::names::Names;
 use super::wait::Wait;
 use crate::browsing::{Message, Redirects, Refusal, Router, basic_auth, shown_path};
@@ -13,6 +13,7 @@ use http::header::{COOKIE, HOST, HeaderMap, HeaderName, HeaderValue};
 use seedstorm_template::{Context, Place, Template};
 use std::borrow::Cow;
 use std::collections::BTreeMap;
+use std::fmt::Debug;
 use std::hash::{BuildHasher, BuildHasherDefault, DefaultHasher};
 use std::ops::RangeInclusive;
 use std::path::Path;
@@ -21,7 +22,7 @@ use toml::Spanned;
 
 /// Headers that follow from the body and the protocol.
 const OWN_HEADERS: [&str; 3] = ["content-length", "transfer-encoding", "expect"];
-/// With these and `sec-fetch-*`, a browser says how it has come to a page. The same user then reads the same page.
+/// With these and `sec-fetch-*`, a browser says how it has come to a page.
 const OF_A_NAVIGATION: [&str; 5] =
     ["referer", "cache-control", "pragma", "priority", "upgrade-insecure-requests"];
 /// Most that a weight or a repetition may be.
@@ -46,7 +47,7 @@ pub(super) struct Setting<'a> {
     pub(super) names: &'a Names,
     /// Where the files are that it names.
     pub(super) folder: &'a Path,
-    pub(super) is_recorded: bool,
+    pub(super) recording: Option<&'a Recording>,
 }
 
 /// A request that can be sent again and again.
@@ -64,6 +65,7 @@ pub(super) struct Call {
     is_url: bool,
     headers: BTreeMap<String, Header>,
     latin1_headers: Vec<String>,
+    header_order: Vec<String>,
     basic_auth: Option<[Template; 2]>,
     body: Option<Body>,
     pub(super) redirects: Redirects,
@@ -122,7 +124,7 @@ impl Call {
         let (link, path) = path(&entry.path, names)?;
         let (body, mut expected) =
             (Body::new(entry, setting)?, Expected::new(entry, names, when == When::Flow)?);
-        let is_recorded = when == When::Flow && setting.is_recorded;
+        let is_recorded = when == When::Flow && setting.recording.is_some();
         expected.needs_data = is_recorded && !entry.allow_errors;
         let user = (is_recorded || entry.user.is_some()).then(|| bounded(entry.user.as_ref())).transpose()?;
         let (method, path_shown) = (method(entry, body.is_some())?, shown_path(entry.path.get_ref()));
@@ -135,6 +137,7 @@ impl Call {
             is_url: !entry.path.get_ref().starts_with('/'),
             headers,
             latin1_headers: entry.latin1_headers.clone(),
+            header_order: header_order(entry, setting)?,
             basic_auth: basic_auth.transpose()?,
             body,
             redirects: match entry.follow_redirects {
@@ -169,7 +172,8 @@ impl Call {
             let value = values.collect::<Vec<_>>().join(if *name == COOKIE { "; " } else { ", " });
             Header { value: Template::literal(value), is_shared: true }
         };
-        for name in defaults.keys() {
+        // A request that was recorded with all its headers lacks none.
+        for name in defaults.keys().filter(|_| self.header_order.is_empty()) {
             self.headers.entry(name.to_string()).or_insert_with(|| joined(defaults, name));
         }
         for name in headers.keys() {
@@ -180,13 +184,18 @@ impl Call {
         }
     }
 
-    /// The same for two requests that one user sends with the same headers.
+    /// The same for two requests that one user sends with the same headers, apart from those of a navigation.
     pub(super) fn sender(&self) -> u64 {
-        let tells_the_sender =
-            |name: &str| !name.starts_with("sec-fetch-") && !OF_A_NAVIGATION.contains(&name);
-        let headers = Vec::from_iter(self.headers.iter().filter(|(name, _)| tells_the_sender(name)));
-        BuildHasherDefault::<DefaultHasher>::new()
-            .hash_one(format!("{:?}", (headers, &self.basic_auth, &self.recorded_user)))
+        hash(&(self.headers_that(|name| !is_of_a_navigation(name)), &self.basic_auth, &self.recorded_user))
+    }
+
+    /// The same for two requests that have the same of those.
+    pub(super) fn navigation(&self) -> u64 {
+        hash(&self.headers_that(is_of_a_navigation))
+    }
+
+    fn headers_that(&self, holds: impl Fn(&str) -> bool) -> Vec<(&String, &Header)> {
+        self.headers.iter().filter(|(name, _)| holds(name)).collect()
     }
 
     pub(super) fn is_unanswered(&self) -> bool {
@@ -212,6 +221,7 @@ impl Call {
         let mut message = Message::new(&self.method, router.address(context.counter));
         message.statuses = &self.expected.statuses;
         message.latin1_headers = &self.latin1_headers;
+        message.header_order = &self.header_order;
         message.turn = self.turn.as_ref().map(Cow::Borrowed);
         message.recorded_user = self.recorded_user;
         let mut text = String::new();
@@ -261,6 +271,14 @@ impl Call {
     }
 }
 
+fn is_of_a_navigation(header: &str) -> bool {
+    header.starts_with("sec-fetch-") || OF_A_NAVIGATION.contains(&header)
+}
+
+fn hash(value: &impl Debug) -> u64 {
+    BuildHasherDefault::<DefaultHasher>::new().hash_one(format!("{value:?}"))
+}
+
 /// The placeholder that a path begins with, if any, and the rest.
 fn path(written: &Spanned<String>, names: &Names) -> Result<(Option<Template>, Template), Fault> {
     let text = written.get_ref().as_str();
@@ -277,7 +295,7 @@ fn path(written: &Spanned<String>, names: &Names) -> Result<(Option<Template>, T
     if url.is_some_and(|(_, rest)| rest.split(['/', '?']).next().is_some_and(|host| host.contains('@'))) {
         return Err(Fault::at(
             written,
-            "move the URL's credentials to `basic_auth = { user = …, password = … }`",
+            "move the URL's credentials to `basic_auth = { user = \"NAME\", password = \"${env:PASSWORD}\" }`",
         ));
     }
     Ok(((!link.is_empty()).then(|| names.parse(link, written)).transpose()?, path))
@@ -374,6 +392,20 @@ fn think(entry: &Entry, when: When) -> Result<RangeInclusive<Duration>, Fault> {
         ));
     }
     Ok(least..=most)
+}
+
+fn header_order(entry: &Entry, setting: &Setting<'_>) -> Result<Vec<String>, Fault> {
+    let all = setting.recording.map_or(&[][..], |recording| &recording.header_orders);
+    let own = match &entry.header_order {
+        None => all.first(),
+        Some(number) => Some(all.get(number.get_ref().wrapping_sub(1)).ok_or_else(|| {
+            Fault::at(
+                number,
+                format!("`recording.header_orders` has {} entries, which count from 1", all.len()),
+            )
+        })?),
+    };
+    Ok(own.iter().flat_map(|names| names.split_whitespace()).map(str::to_owned).collect())
 }
 
 /// The header's name in small letters.

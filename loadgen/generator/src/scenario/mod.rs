@@ -171,7 +171,7 @@ impl Scenario {
         let file = File::parse(text)?;
         let names = Names::new(&file, text, folder, environment)?;
         let setting =
-            Setting { headers: &file.headers, names: &names, folder, is_recorded: file.recording.is_some() };
+            Setting { headers: &file.headers, names: &names, folder, recording: file.recording.as_ref() };
         let mut known = (0..names.bindings.len()).map(|name| !names.is_extracted(name)).collect();
         let setup = order::in_order(&file.setup, When::Around, &setting, &mut known)?;
         let set_up = known.clone();
@@ -206,7 +206,9 @@ impl Scenario {
 }
 
 fn provenance(file: &File) -> Result<Provenance, Fault> {
-    let Some(file::Recording { origin, date }) = &file.recording else { return Ok(Provenance::default()) };
+    let Some(file::Recording { origin, date, .. }) = &file.recording else {
+        return Ok(Provenance::default());
+    };
     let in_ms = |date: &Spanned<String>| {
         let time = humantime::parse_rfc3339_weak(date.get_ref());
         let time = time.map_err(|_| Fault::at(date, "expected a time such as \"2030-01-31T12:00:00Z\""))?;

@@ -46,6 +46,8 @@ pub struct Visitor {
     pub(super) network: Arc<dyn Network>,
     /// See [`Visitor::open_sockets_with`].
     pub(super) openings: Vec<usize>,
+    /// By their numbers, the values with which servers have greeted the sockets that it has opened anew.
+    pub(super) greetings: BTreeMap<usize, String>,
 }
 
 /// The request with which a part has failed.
@@ -224,7 +226,8 @@ impl Visitor {
         let router = Router::new(Arc::new(client), vec![address]);
         let session = Session::new(run.scenario.clone(), router, &run.seed.to_string(), &run.token, run.seed);
         let session = session.sharing(run.commons.clone());
-        Self { run, session, connections: Connections::new(timeout), network, openings: Vec::new() }
+        let (openings, greetings) = Default::default();
+        Self { run, session, connections: Connections::new(timeout), network, openings, greetings }
     }
 
     /// Requests for these ports of this host go to the `host:port` beside each.

@@ -13,6 +13,7 @@ use futures::FutureExt;
 use futures::future::BoxFuture;
 pub use seedstorm_load_inputs::import::{MissingLinks, Replayed};
 use std::collections::BTreeMap;
+use std::ops::Range;
 use std::sync::atomic::{AtomicU32, Ordering::Relaxed};
 use std::time::{Duration, Instant};
 
@@ -40,6 +41,9 @@ pub struct Step {
     pub gives: Vec<usize>,
     /// Tells it from steps with other headers, or of another user.
     pub sender: u64,
+    /// Tells it from steps with other headers about how a browser has come to a page, which `sender` leaves out.
+    #[doc(hidden)]
+    pub navigation: u64,
     /// Whose cookies it has.
     #[doc(hidden)]
     pub user: usize,
@@ -48,13 +52,16 @@ pub struct Step {
     /// The steps on one WebSocket have the same.
     #[doc(hidden)]
     pub session: Option<usize>,
+    /// It has a session, and neither opens nor closes that.
+    #[doc(hidden)]
+    pub is_a_message: bool,
     /// It is sent again until its reply matches.
     #[doc(hidden)]
     pub waits: bool,
     /// The pause after it.
     pub think: Duration,
     /// Among the setup and then the load.
-    call: usize,
+    pub(super) call: usize,
     flow: usize,
     repetition: u64,
 }
@@ -153,10 +160,12 @@ impl Script {
                     path: path_shown.clone(),
                     needs: uses.iter().copied().filter(|name| scenario.names.is_extracted(*name)).collect(),
                     sender: scenario.call(call).sender() ^ flow as u64,
+                    navigation: scenario.call(call).navigation(),
                     user: scenario.call(call).recorded_user.unwrap_or_default(),
                     gives: expected.extracted().collect(),
                     is_unanswered: scenario.call(call).is_unanswered(),
                     session: scenario.call(call).turn.as_ref().map(|turn| turn.session),
+                    is_a_message: scenario.call(call).is_a_message(),
                     waits: scenario.call(call).wait.is_some(),
                     think: *think.start(),
                     call,
@@ -172,6 +181,12 @@ impl Step {
     /// Whether its method promises to change nothing.
     pub fn is_safe(&self) -> bool {
         ["GET", "HEAD", "OPTIONS"].contains(&self.method.as_str())
+    }
+
+    /// Those of its flow.
+    pub(super) fn earlier_calls(&self, scenario: &Scenario) -> Range<usize> {
+        let flow = self.flow.checked_sub(1).map(|flow| &scenario.flows[flow]);
+        scenario.setup.len() + flow.map_or(0, |flow| flow.steps.start)..self.call
     }
 }
 
@@ -214,7 +229,11 @@ impl Walk {
         step.needs.iter().map(|name| self.value(step, *name)).collect()
     }
 
-    fn visit<'a>(&self, step: &Step, session: &'a Session) -> Visit<'a> {
+    pub(super) fn jar(&self, step: &Step) -> Jar {
+        self.jars.get(&step.flow).or(self.jars.get(&COMMON)).cloned().unwrap_or_default()
+    }
+
+    pub(super) fn visit<'a>(&self, step: &Step, session: &'a Session) -> Visit<'a> {
         let count = session.scenario.call(step.call).count;
         let counter = if step.flow == COMMON { self.lap * count + step.repetition } else { self.lap };
         let mut visit =
@@ -276,24 +295,25 @@ impl Visitor {
         })
     }
 
-    /// From now on, it sends these steps first whenever it opens their socket for a later one.
-    pub fn open_sockets_with<'a>(&mut self, steps: impl IntoIterator<Item = &'a Step>) {
-        self.openings = steps.into_iter().map(|step| step.call).collect();
-    }
-
-    /// Closes all connections but the WebSockets of sessions.
-    pub fn hang_up(&mut self) {
-        self.connections.hang_up();
-    }
-
     /// Sends one step. `None` if it lacks a value, or its conditions do not hold.
     pub async fn take(&mut self, step: &Step, walk: &mut Walk, edit: &Edit) -> Option<Reply> {
-        let Self { session, connections, network, openings, .. } = self;
+        let Self { session, connections, network, openings, greetings, .. } = self;
         let (scenario, call) = (&session.scenario, session.scenario.call(step.call));
         walk.values_for(step)?;
         let mut visit = walk.visit(step, session);
         let flow = step.flow.checked_sub(1).map(|flow| &scenario.flows[flow]);
         flow.is_none_or(|flow| flow.is_sent(call, session, &mut visit)).then_some(())?;
+        let mut jar = walk.jar(step);
+        let mut exchange = Exchange { router: &session.router, connections, jar: &mut jar };
+        if call.is_on_a_socket
+            && !session.has_the_socket(call, exchange.connections, &mut walk.visit(step, session))
+        {
+            let openings = scenario.openings(call, step.earlier_calls(scenario), openings);
+            greetings.extend(session.send_openings(&openings, &mut exchange, &mut visit).await);
+        }
+        // A step that extracts a value anew has the last word on it.
+        greetings.retain(|name, _| !step.gives.contains(name));
+        greetings.iter().for_each(|(name, value)| visit.set(*name, value.clone()));
         let mut message = match session.message(call, &mut visit) {
             Ok(message) => message,
             Err(refusal) => {
@@ -306,20 +326,6 @@ impl Visitor {
         edit.apply(&mut message);
         let headers = message.headers().map(|(name, value)| (name.to_owned(), value.to_owned())).collect();
         let mut reply = Reply { sent: sent(&message), headers, ..Reply::default() };
-        let mut jar = walk.jars.get(&step.flow).or(walk.jars.get(&COMMON)).cloned().unwrap_or_default();
-        let mut exchange = Exchange { router: &session.router, connections, jar: &mut jar };
-        let is_open = match &call.turn {
-            Some(turn) => exchange.connections.sessions.has(turn.session),
-            None => exchange.connections.can_receive(&message.address.target, None),
-        };
-        if call.is_on_a_socket && !is_open {
-            let first = scenario.setup.len() + flow.map_or(0, |flow| flow.steps.start);
-            for opening in scenario.openings(call, first..step.call, openings) {
-                let Ok(mut message) = session.message(opening, &mut visit) else { continue };
-                // If the socket is broken, the step itself shows that.
-                exchange.fetch(&mut message, Redirects::Never, Instant::now()).await;
-            }
-        }
         let Fetched { answer, diverted_by } = match &call.wait {
             Some(wait) => {
                 let matches = |answer: &Answer, jar: &Jar| {

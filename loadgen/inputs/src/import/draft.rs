@@ -1,5 +1,6 @@
 //! The requests of a draft, and the TOML that they are written as.
 
+use super::headers::Orders;
 use super::text::Text;
 use chrono::{DateTime, Datelike};
 use data_encoding::BASE64;
@@ -84,6 +85,7 @@ pub(super) struct Step {
     /// By lower-case name.
     pub(super) headers: BTreeMap<String, Text>,
     pub(super) latin1_headers: Vec<String>,
+    pub(super) header_order: Vec<String>,
     pub(super) basic_auth: Option<(Text, Text)>,
     pub(super) body: Option<Body>,
     /// What stands for those names of its fields and parts that hold a token.
@@ -170,7 +172,7 @@ impl Step {
         all
     }
 
-    fn lines(&self, shared: &BTreeMap<&str, &Text>) -> Vec<String> {
+    fn lines(&self, shared: &BTreeMap<&str, &Text>, orders: &Orders<'_>) -> Vec<String> {
         let mut lines = Vec::new();
         if self.message.is_none() && (self.method != "GET" || self.body.is_some()) {
             lines.push(format!("method = {}", quoted(&self.method)));
@@ -183,6 +185,8 @@ impl Step {
         if !self.latin1_headers.is_empty() {
             lines.push(format!("latin1_headers = {}", Value::from(&self.latin1_headers[..])));
         }
+        let order = orders.place_of(&self.header_order).filter(|place| *place > 0);
+        lines.extend(order.map(|place| format!("header_order = {}", place + 1)));
         if let Some((user, password)) = &self.basic_auth {
             lines.push(format!(
                 "basic_auth = {{ user = {}, password = {} }}",
@@ -325,12 +329,17 @@ impl Draft {
             out += "# It reads these environment variables:\n";
             out.extend(self.variables.iter().map(|(name, place)| comment(&format!("  {name}: {place}"))));
         }
+        let orders =
+            Orders::of(self.steps.iter().filter(|_| self.is_recorded).map(|step| &step.header_order[..]));
         if self.is_recorded {
             let Provenance { origin, recorded_at_ms, .. } = &self.provenance;
             let date = recorded_at_ms.and_then(|ms| DateTime::from_timestamp((ms / 1000).cast_signed(), 0));
             out += "\n[recording]\n";
             out.extend(origin.iter().map(|it| format!("origin = {}\n", quoted(it))));
             out.extend(date.filter(|it| it.year() < 10_000).map(|it| format!("date = \"{it:?}\"\n")));
+            let lines =
+                String::from_iter(orders.lines().iter().map(|names| format!("  {},\n", quoted(names))));
+            out.extend((!lines.is_empty()).then(|| format!("header_orders = [\n{lines}]\n")));
         }
         if !self.values.is_empty() {
             out += "\n# The recorded client made these up, so each user draws its own.\n[values]\n";
@@ -350,7 +359,7 @@ impl Draft {
             out.extend(step.comments.iter().map(|text| comment(text)));
             out += if self.is_flow { "[[flow.step]]\n" } else { "[[request]]\n" };
             out += &format!("name = {}\n", quoted(&names.unique(&one_line(&step.name), " #")));
-            out.extend(step.lines(&shared).into_iter().map(|line| line + "\n"));
+            out.extend(step.lines(&shared, &orders).into_iter().map(|line| line + "\n"));
         }
         if !self.left_out.is_empty() {
             out += "\n";

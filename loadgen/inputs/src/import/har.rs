@@ -2,7 +2,7 @@
 
 use super::assets::is_asset;
 use super::draft::{Body, FORM, Part, Purpose};
-use super::headers::{is_of_a_connection, is_undone, omission};
+use super::headers::{is_of_a_connection, is_undone, omission, spelled};
 use super::recording::{Exchange, Payload, Recording, Response, header, is_garbled, is_text};
 use super::text::component;
 use super::{Draft, ImportError, Selection, attachments, socket_io, websocket};
@@ -19,6 +19,8 @@ const LONGEST_STREAM_MS: i64 = 30_000;
 const LONG_POLL_MS: f64 = 20_000.0;
 /// So has one that still runs when a write begins so much later. In a simulation, no work takes that long.
 const WOKEN_MS: i64 = 250;
+const HEARTBEATS: &str =
+    "kinds of heartbeat, which get their recorded replies but are no steps; `heartbeats` lists them";
 const WAITING: &str = "subscriptions, long polls and tunnels";
 
 /// Drafts a flow from the text of a HAR file.
@@ -103,6 +105,11 @@ pub(super) fn recording(
             continue;
         } else if let Some(messages) = websocket::messages(entry, sockets + 1) {
             sockets += 1;
+            let heartbeats = messages
+                .iter()
+                .flat_map(|exchange| &exchange.message)
+                .flat_map(|message| &message.heartbeats);
+            *skipped.entry(HEARTBEATS).or_default() += heartbeats.count();
             recording.exchanges.extend(messages);
             continue;
         }
@@ -159,6 +166,11 @@ fn leave_out_headers(exchange: &mut Exchange, skipped: &mut BTreeMap<&str, usize
     });
     if header(&exchange.headers, "referer").is_some_and(|url| url.contains('?')) {
         reasons.insert("the queries in `referer`, which may hold tokens");
+    }
+    let names =
+        Vec::from_iter(exchange.headers.iter().map(|(name, _)| name).filter(|name| *name != "cookie"));
+    if BTreeSet::from_iter(&names).len() < names.len() {
+        reasons.insert("the separate lines of a repeated header, whose values are sent in one");
     }
     reasons.into_iter().for_each(|reason| *skipped.entry(reason).or_default() += 1);
 }
@@ -285,6 +297,7 @@ fn exchange(
     }
     let in_latin1 = items(&request["headers"]).iter().filter(|header| header["_isLatin1"] == true);
     exchange.latin1_headers = in_latin1.map(|header| text(&header["name"]).to_ascii_lowercase()).collect();
+    exchange.header_order = spelled(items(&request["headers"]).iter().map(|header| text(&header["name"])));
     let data = &request["postData"];
     exchange.is_unpacked = data["_isUnpacked"] == true;
     if header(&exchange.headers, "content-type").is_none() && !text(&data["mimeType"]).is_empty() {

@@ -258,7 +258,9 @@ impl Wiretap {
     ) -> Option<Weak<()>> {
         let path = path.to_string_lossy();
         lock_start.is_none_or(|start| sqlite::begins_a_read(start, &path)).then_some(())?;
-        self.trace.hear_file_read(place, sqlite::database_of(&path)).then(|| self.spring())??;
+        // A file that is only opened may have any name, and need not belong to a database.
+        let path = if lock_start.is_some() { sqlite::database_of(&path) } else { &path };
+        self.trace.hear_file_read(place, path).then(|| self.spring())??;
         Some(Arc::downgrade(self.hold.insert(Arc::default())))
     }
 

@@ -39,15 +39,29 @@ async fn is_refused_if_repeated(lab: &impl Lab, step: usize, walk: &Walk) -> boo
     lab.fork(Box::pin(twice)).await.ok().flatten().unwrap_or(false)
 }
 
+/// The files that every step changes, in a visit without a page. Each may be a log or all the data, and the steps that only
+/// change a log are the reads.
+fn files_of_all_steps(all: &Rehearsal) -> Vec<Asset> {
+    let assets = |profile| BTreeSet::from_iter(all.footprint(profile).map(|(asset, _)| asset));
+    let by_step = Vec::from_iter(all.profiles.iter().filter(|profile| profile.may_write()).map(assets));
+    let changed = BTreeSet::from_iter(by_step.iter().flatten().copied());
+    if changed.len() < 2 || all.profiles.iter().any(|profile| profile.is_safe) {
+        return Vec::new();
+    }
+    let files = changed.into_iter().filter(|asset| matches!(asset, Asset::File(..)));
+    files.filter(|file| by_step.iter().all(|own| own.contains(file))).cloned().collect()
+}
+
 /// Whether the experiment may delete a file, after which the application is restarted.
 pub(super) fn may_restart(all: &Rehearsal) -> bool {
     let reads = all.profiles.iter().filter(|it| it.is_safe);
     reads.flat_map(|it| all.footprint(it)).any(|(asset, _)| matches!(asset, Asset::File(..)))
+        || !files_of_all_steps(all).is_empty()
 }
 
 /// At the end of the visit, with what its user has there.
 pub(super) async fn find(lab: &impl Lab, all: &Rehearsal, walk: Walk) -> BTreeSet<Asset> {
-    let (mut all, mut of_reads) = (all.clone(), Vec::new());
+    let (mut of_reads, mut all) = (files_of_all_steps(all), all.clone());
     for number in 0..all.profiles.len() {
         let profile = &all.profiles[number];
         if profile.is_safe

@@ -96,12 +96,9 @@ pub(super) fn leave_out(all: &mut Rehearsal, answers: &[(Answer, Walk)], restles
         2 * count(&pages) > pages.len().max(2) || is_in_all
     };
     let usual = Footprint::from_iter(touches.iter().filter(is_usual).cloned());
-    // If the steps change nothing else, then this is their data. Without a page or a store, it may well be even if they do.
+    // If the steps change nothing else, then this is their data. Without a store, only its loss tells a log from that.
     let is_file = |(asset, _): &(Asset, _)| matches!(asset, Asset::File(..));
-    let is_beside_the_data = match pages.is_empty() {
-        true => usual.len() < touches.len() && !touches.iter().all(is_file),
-        false => usual.len() < touches.len() || usual.iter().all(is_file),
-    };
+    let is_beside_the_data = usual.len() < touches.len() && !touches.iter().all(is_file);
     all.bookkeeping = if is_beside_the_data { usual } else { Footprint::new() };
     // A file without a name is gone with its process, as the one is by which a worker of gunicorn shows that it lives.
     let is_unlinked =
@@ -220,10 +217,9 @@ fn by_its_changes(all: &Rehearsal, profile: &StepProfile, answer: &Answer) -> (E
             || is_unexplained(it)
             || is_with_a_store(it) && it.statement.writes.iter().any(is_kept)
     };
-    let has_stores = !all.stores.accounts.is_empty() || !all.stores.sqlite.is_empty();
     let has_files = all.profiles.iter().any(|it| all.data_changes(it).next().is_some());
     match () {
-        () if own.iter().any(is_doubtful) || !has_stores && !has_files => (Effect::Unknown, false),
+        () if own.iter().any(is_doubtful) || !all.has_stores() && !has_files => (Effect::Unknown, false),
         () if own.iter().any(|it| !it.statement.reads.is_empty()) && !answer.cells.is_empty() => {
             (Effect::None, true)
         }
@@ -239,14 +235,16 @@ mod tests {
     use seedstorm_protocols::Statement;
 
     #[test]
-    fn a_file_that_every_post_writes_is_data_although_one_of_them_also_fills_a_cache() {
+    fn a_file_that_every_step_writes_may_be_data_although_one_of_them_also_fills_a_cache() {
         let file = |path: &str| (Asset::File(WEB, path.into()), Touch::Updated(String::new()));
-        let step =
-            StepProfile { status: Some(200), changes: [file("/data/all")].into(), ..StepProfile::default() };
-        let mut all = rehearsal(vec![step; 4]);
-        all.profiles[0].changes.insert(file("/data/cache"));
-        leave_out(&mut all, &vec![Default::default(); 4], &Footprint::new());
-        assert!(all.bookkeeping.is_empty());
+        for (is_safe, status) in [(false, 200), (true, 200), (true, 303)] {
+            let (changes, own) = ([file("/data/all")].into(), vec![write(WEB, DATABASE, "any")]);
+            let step = StepProfile { status: Some(status), is_safe, changes, own, ..StepProfile::default() };
+            let mut all = rehearsal(vec![step; 4]);
+            all.profiles[0].changes.insert(file("/data/cache"));
+            leave_out(&mut all, &vec![Default::default(); 4], &Footprint::new());
+            assert!(all.bookkeeping.is_empty(), "{is_safe}, {status}");
+        }
     }
 
     #[test]

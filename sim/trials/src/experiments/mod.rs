@@ -28,9 +28,11 @@ use crate::lab::{Lab, StoreLocations};
 use crate::observation::Answer;
 use crate::player::user::{go_on, pause_after};
 use crate::rehearsal::{Footprint, PAUSE, Rehearsal, StepProfile};
+use crate::subjects::fingerprint;
 use rt::time::sleep;
 use seedstorm_load::connection::Failure;
 use seedstorm_load::walk::{Reply, Walk};
+use seedstorm_protocols::pattern::without_numbers;
 use serde_json::Value;
 use std::time::Duration;
 use writes::Watch;
@@ -113,9 +115,9 @@ async fn visit(
     all.start = start::find(lab).await;
     let mut watch = Watch::begin(lab, known).await;
     all.fronts = lab.with_trace(|trace| trace.shared_machines.clone());
-    let in_a_session = openings::in_a_session(lab).await;
+    let mut openings = openings::Search::default();
     for (number, step) in lab.steps().iter().enumerate() {
-        openings::find(lab, (number, &walk), &in_a_session, &mut all.openings).await;
+        openings.extend_to(lab, number, &walk).await;
         let (calls_before, syncs_before, before) = (lab.calls(), lab.syncs(), walk.clone());
         let mut reply = go_on(lab, number, &mut walk).await;
         let (own, syncs) = (lab.with_trace(|trace| trace.take()), lab.syncs().saturating_sub(syncs_before));
@@ -146,10 +148,12 @@ async fn visit(
             failure: failure.map(|it| it.1),
             has_only_errors,
             is_unanswered: step.is_unanswered,
+            is_in_a_session: step.session.is_some(),
             waits: step.waits,
             leads_to_a_page: answer.location.is_some(),
             columns: answer.columns().into_iter().cloned().collect(),
             has_body: !answer.sent[1].is_empty(),
+            request: fingerprint(&without_numbers(&answer.sent.concat())),
             sets_a_cookie: before.cookies() != walk.cookies(),
             is_a_callback: lab.callbacks().contains(&step.name),
             cost,
@@ -163,6 +167,7 @@ async fn visit(
         });
         answers.push((answer, before));
     }
+    all.openings = openings.found;
     let restless = idle(lab, &mut watch, &mut all).await;
     (all.stores, all.replicas) = (watch.used_in(&all), lab.replicas());
     casting::leave_out(&mut all, &answers, &restless);

@@ -6,6 +6,7 @@
 
 use super::draws::is_in_small_numbers;
 use super::references::MaskSource;
+use super::repair::is_in_dates;
 use super::{Alarm, Asked, Damage, Flaw, Judge, NEVER_FINISHED, Seen, is_shown, is_stored, overlaps};
 use crate::rehearsal::Rehearsal;
 use crate::scene::{Depth, Order, Scene, Variation};
@@ -13,6 +14,7 @@ use crate::spec::Role;
 use crate::state::{Change, Table};
 use seedstorm_protocols::pattern::has_digit;
 use seedstorm_protocols::trace::Act;
+use std::time::Duration;
 
 /// A program that draws one of two words agrees with itself over so many restarts once in 128 times.
 const MOST_RESTARTS: u64 = 7;
@@ -92,6 +94,14 @@ impl Judge<'_> {
                 damage = self.nearest(seen, (orders, Depth::Shown), &is_shown)?;
             }
         }
+        self.if_it_repeats(scene, damage, orders)
+    }
+
+    /// The `damage`, unless it is gone at another time or with other randomness.
+    fn if_it_repeats(&mut self, scene: &Scene, mut damage: Damage, orders: &[Order]) -> Asked<Damage> {
+        if self.is_due_to_its_lateness(self.see(scene)?, &damage)? {
+            damage.changes.clear();
+        }
         if !damage.changes.is_empty()
             && self.memory.role != Role::Rerun
             && !self.repeats(scene, &mut damage, orders)?
@@ -103,6 +113,26 @@ impl Judge<'_> {
             damage.changes.clear();
         }
         Ok(damage)
+    }
+
+    /// Whether only times differ, and a reference run has the same if it begins when the last request was answered. An
+    /// application may round them, and a quarter of an hour or a day may have ended in between.
+    fn is_due_to_its_lateness(&self, seen: Seen<'_>, damage: &Damage) -> Asked<bool> {
+        let deadlines = &self.masks(Depth::Shown)?.deadlines;
+        let is_in_times = |change: &Change| {
+            let is_a_deadline =
+                |column: &String| deadlines.contains(&(change.location.clone(), column.clone()));
+            is_in_dates(change) || change.is_in_values() && change.columns().into_iter().all(is_a_deadline)
+        };
+        if damage.changes.is_empty() || self.setting.is_long() || !damage.changes.iter().all(is_in_times) {
+            return Ok(false);
+        }
+        let answers = || seen.answers.iter().chain(&seen.retries);
+        let (first_ns, last_ns) = (answers().map(|it| it.sent_ns).min(), answers().map(|it| it.at_ns).max());
+        let lateness = Duration::from_nanos(last_ns.unwrap_or(0).saturating_sub(first_ns.unwrap_or(0)));
+        let late =
+            self.see(&Scene::reference(&damage.order, Depth::Shown).varied(Variation::After(lateness)))?;
+        Ok(!self.difference(seen, late, Depth::Shown)?.iter().any(is_shown))
     }
 
     /// A job that ends hours later may show another day, in any format and language. That is what a run on the next day

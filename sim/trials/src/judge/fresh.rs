@@ -28,9 +28,8 @@ fn is_a_boundary(answer: &Answer, word: &str) -> bool {
     types.any(|(_, value)| value.contains("boundary=") && value.contains(word.trim_matches('-')))
 }
 
-/// The likeliest first: all values that look drawn, each of those, other headers, and the texts in the body. The sweep
-/// tries only the first of these.
-fn candidates(answer: &Answer, depth: Depth) -> Vec<Replacements> {
+/// The likeliest first: all values that look drawn, each of those, other headers, and the texts in the body.
+fn candidates(answer: &Answer, wants_all: bool) -> Vec<Replacements> {
     let [path, body] = &answer.sent;
     let is_own = |value: &str| !is_linked(answer, value);
     let headers = Vec::from_iter(
@@ -42,7 +41,7 @@ fn candidates(answer: &Answer, depth: Depth) -> Vec<Replacements> {
     let drawn =
         BTreeSet::from_iter(words.filter(|it| is_random(it) && is_own(it) && !is_a_boundary(answer, it)));
     let drawn = Vec::from_iter(drawn.into_iter().map(|it| (it.to_owned(), another(it))));
-    if depth == Depth::Bare {
+    if !wants_all {
         return Vec::from_iter((!drawn.is_empty()).then_some(drawn));
     }
     let mut others =
@@ -73,7 +72,8 @@ impl Judge<'_> {
             return Ok(None);
         }
         let alone = self.reference(std::slice::from_ref(request), self.memory.depth)?;
-        for replacements in candidates(&alone.answers[0], self.memory.depth) {
+        let wants_all = self.memory.depth > Depth::Bare || self.may_have_a_key(request)?;
+        for replacements in candidates(&alone.answers[0], wants_all) {
             let fresh = Request { replacements, ..request.clone() };
             let is_accepted =
                 self.reference(&[request.clone(), fresh.clone()], self.memory.depth)?.answers[1].is_success;
@@ -90,6 +90,14 @@ impl Judge<'_> {
             }
         }
         Ok(None)
+    }
+
+    /// Whether a request adds a row, and is answered in the same way when it is sent again in vain. An edit adds none, and a
+    /// duplicate is refused. For any other request, the sweep tries only the values that look drawn.
+    fn may_have_a_key(&self, request: &Request) -> Asked<bool> {
+        let answers = &self.reference(&[request.clone(), request.clone()], self.memory.depth)?.get().answers;
+        Ok(answers[1].is_like(&answers[0])
+            && self.effect_of(None, request)?.iter().any(|change| change.wanted.is_none()))
     }
 }
 
@@ -110,7 +118,7 @@ mod tests {
             linked: vec!["0f8fad5b0f8fad5b".into(), "17".into()],
             ..Answer::default()
         };
-        let fresh = Vec::from_iter(candidates(&answer, Depth::Stored).concat().into_iter().map(|it| it.1));
+        let fresh = Vec::from_iter(candidates(&answer, true).concat().into_iter().map(|it| it.1));
         assert_eq!(fresh, ["1c9e6679-7425-40de", "x-click: l-1\r", "\"mamp\""]);
     }
 }

@@ -42,6 +42,14 @@ impl Judge<'_> {
             return Ok(false);
         }
         let mut damage = self.damage(lost, (&orders, Depth::Shown), &is_shown)?;
+        // The application is restarted for the loss of a file. Without a store, it may have had its data only in memory.
+        let has_a_file = assets.iter().any(|asset| matches!(asset, Asset::File(..)));
+        if has_a_file && !damage.changes.is_empty() && !self.rehearsal().has_stores() {
+            let restarted = self.see(&Scene::reference(order, Depth::Shown).varied(Variation::Restart))?;
+            if !self.difference(lost, restarted, Depth::Shown)?.iter().any(is_shown) {
+                return Ok(true);
+            }
+        }
         // To repeat reads is dear, and one that differs beyond its own noise decides. A lost session changes them all.
         let (rehearsal, mut counts) = (self.rehearsal(), BTreeMap::<_, usize>::new());
         damage.changes.iter().for_each(|it| *counts.entry(rehearsal.read_of(it)).or_default() += 1);

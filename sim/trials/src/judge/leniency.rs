@@ -43,7 +43,7 @@ pub const LENIENCIES: [Leniency; 14] = [
         name: "other worker",
         warning: "worker-state",
         reason: "The result is the same without a race, if the same two worker processes serve the requests. \
-                 What each keeps in its memory may be a harmless count, or a stale balance.",
+                 It comes from a count or a name that each has in its memory, and from no stale copy of stored data.",
         applies: |flaw| *flaw == Flaw::OfItsWorkers,
     },
     Leniency {

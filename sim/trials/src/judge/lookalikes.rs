@@ -81,8 +81,13 @@ impl Judge<'_> {
         request: &Request,
         depth: Depth,
     ) -> Asked<bool> {
-        let after = |count| self.reference(&vec![request.clone(); count], depth);
-        let (once, twice) = (after(1)?, after(2)?);
+        let fresh = self
+            .memory
+            .rival
+            .as_ref()
+            .filter(|rival| rival.step == request.step && !rival.replacements.is_empty());
+        let both = [request.clone(), fresh.unwrap_or(request).clone()];
+        let (once, twice) = (self.reference(&both[..1], depth)?, self.reference(&both, depth)?);
         Ok(masks.is_extended(deadline, [&once.state, &twice.state], twice.skew_s(&once)))
     }
 

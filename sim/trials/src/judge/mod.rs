@@ -86,7 +86,7 @@ pub(crate) struct Memory {
     pub(crate) depth: Depth,
     /// What the trial's requests have in them.
     pub(crate) sent: String,
-    /// The other request of a race, once that is known to work.
+    /// The other request of a race, once that is known to work. It has fresh values if it needs those to take effect.
     pub(crate) rival: Option<Request>,
     /// For scenes without reads, and with.
     mask_sources: [Vec<MaskSource>; 2],

@@ -137,8 +137,7 @@ impl Judge<'_> {
             return Ok(true);
         }
         // To forget the whole step is no repair, and neither is to show it no more.
-        let stores = &self.rehearsal().stores;
-        let is_unrepaired = is_still_stored || stores.accounts.is_empty() && stores.sqlite.is_empty();
+        let is_unrepaired = is_still_stored || !self.rehearsal().has_stores();
         let is_there =
             |it: &Change| is_shown(it) && damage.changes.iter().any(|own| own.location == it.location);
         let (nothing, done) = ([Vec::new()], self.reference(&damage.order, Depth::Shown)?);

@@ -58,14 +58,8 @@ impl Judge<'_> {
         }
         let (mut retried, mut after) =
             self.with_listed_ids(&Scene { retries: in_doubt.to_vec(), ..scene.clone() })?;
-        let (again, mut orders) =
-            (Vec::from_iter(in_doubt.iter().map(|it| scene.requests[*it].clone())), allowed(scene, &[]));
-        // A request that was in doubt may have been done before its retry, and so may any call of a batch.
-        if !shown.changes.iter().any(|it| it.source() == Source::Promise) {
-            let is_of_calls = |order: &&Order| order.iter().any(|it| !scene.requests.contains(it));
-            let done = Vec::from_iter(orders.iter().chain(first.iter().filter(is_of_calls)).cloned());
-            orders.extend(done.into_iter().map(|order| [order, again.clone()].concat()));
-        }
+        let again = Vec::from_iter(in_doubt.iter().map(|it| scene.requests[*it].clone()));
+        let orders = self.orders_with_a_retry(scene, &again, first, &shown);
         let mut left = self.damage(after, (&orders, Depth::Shown), &is_shown)?;
         for (request, answer) in again.iter().zip(&after.retries.clone()) {
             if !left.changes.is_empty()
@@ -113,6 +107,29 @@ impl Judge<'_> {
             return alarm(Flaw::BestEffort, left);
         }
         self.confirm(Alarm { scene: retried, flaw: Flaw::Lasting, damage: left }, &orders)
+    }
+
+    /// Those that a scene may be like when these requests have been sent `again`.
+    fn orders_with_a_retry(
+        &self,
+        scene: &Scene,
+        again: &[Request],
+        first: &[Order],
+        shown: &Damage,
+    ) -> Vec<Order> {
+        // What a retry binds to its socket outlasts the reconnection.
+        let follows_a_reconnection = self.setting.loses_sockets;
+        let retries =
+            Vec::from_iter(again.iter().map(|request| Request { follows_a_reconnection, ..request.clone() }));
+        let mut orders = allowed(scene, &[]);
+        // A request that was in doubt may have been done before its retry, and so may any call of a batch.
+        if !shown.changes.iter().any(|it| it.source() == Source::Promise) {
+            let is_of_calls = |order: &&Order| order.iter().any(|it| !scene.requests.contains(it));
+            let done = Vec::from_iter(orders.iter().chain(first.iter().filter(is_of_calls)).cloned());
+            orders.extend(done.into_iter().map(|order| [order, retries.clone()].concat()));
+        }
+        orders.extend(follows_a_reconnection.then_some(retries));
+        orders
     }
 
     /// Whether all that is `left` after a retry is a further row for the attempt whose call has failed.

@@ -1,6 +1,7 @@
 //! A race is often served by two worker processes, and its reference runs always by one. What each keeps in its own memory, such
 //! as a count of its requests, then differs without any overlap.
 
+use super::references::Filter;
 use super::{Alarm, Asked, Judge, is_stored, overlaps};
 use crate::scene::{Depth, Request};
 use crate::state::Change;
@@ -32,9 +33,25 @@ impl Judge<'_> {
             if self.nearest(seen, (&[routed.to_vec()], Depth::Shown), &is_damaged)?.changes.is_empty()
                 && outcomes(&routed)? == outcomes(&usual)?
             {
-                return Ok(true);
+                let is_wrongly_stored = |change: &Change| stored.iter().any(|own| overlaps(own, change));
+                return Ok(stored.is_empty() || !self.is_a_stale_copy([&usual, &routed], &is_wrongly_stored)?);
             }
         }
         Ok(false)
+    }
+
+    /// Whether the workers have stored other values only because each keeps a copy of what is stored. A restart between the
+    /// requests then changes nothing, unlike with a count in memory. And each request alone stores the same on its own
+    /// worker, unlike with the name of that.
+    fn is_a_stale_copy(&self, [usual, routed]: [&[Request; 2]; 2], counts: Filter<'_>) -> Asked<bool> {
+        let stores_the_same = |order: &[Request], usual: &[Request]| -> Asked<bool> {
+            let seen = self.reference(order, Depth::Shown)?;
+            Ok(seen.answers.iter().all(|answer| answer.is_success)
+                && self.nearest(seen, (&[usual.to_vec()], Depth::Shown), counts)?.changes.is_empty())
+        };
+        let restarted = [usual[0].clone(), Request { follows_a_restart: true, ..usual[1].clone() }];
+        Ok(stores_the_same(&routed[..1], &usual[..1])?
+            && stores_the_same(&routed[1..], &usual[1..])?
+            && stores_the_same(&restarted, usual)?)
     }
 }

@@ -59,7 +59,7 @@ fn scenes(judge: &mut Judge<'_>, spec: &TrialSpec) -> Asked<Vec<PlannedScene>> {
 
 fn of_a_step(judge: &mut Judge<'_>, spec: &TrialSpec) -> Asked<Vec<PlannedScene>> {
     let own = judge.setting.own();
-    let again = Request { is_a_repetition: true, is_rival: judge.setting.has_several_targets, ..own.clone() };
+    let again = judge.setting.as_a_rival(Request { is_a_repetition: true, ..own.clone() });
     let requests =
         [own.clone()].into_iter().chain(spec.other.map(Request::from)).chain([again.clone()]).collect();
     let scene = Scene::new(requests, Fault::Repeat, None);

@@ -3,7 +3,6 @@
 use super::{Kind, USUAL, race};
 use crate::judge::{Asked, Judge};
 use crate::lab::Asset;
-use crate::scene::Request;
 use crate::setting::Prelude;
 
 pub(super) const KIND: Kind = Kind {
@@ -20,10 +19,7 @@ pub(super) const KIND: Kind = Kind {
     },
     prelude: Some(prelude),
     scenes: |judge, spec| {
-        let read = Request {
-            is_rival: judge.setting.has_several_targets,
-            ..spec.other.unwrap_or(judge.setting.step).into()
-        };
+        let read = judge.setting.as_a_rival(spec.other.unwrap_or(judge.setting.step).into());
         race::between(judge, spec, [judge.setting.own(), read])
     },
     judge: race::judge,

@@ -11,5 +11,6 @@ pub(super) const KIND: Kind = Kind {
     checker: "atomicity",
     turns: |step| once(step.can_be_interrupted(), usize::from(step.calls)),
     scenes: |judge, spec| judge.aimed_at_the_step(spec, Fault::Kill, Standing::is_between_effects),
+    breaks_connections: true,
     ..USUAL
 };

@@ -19,6 +19,7 @@ pub(super) const KIND: Kind = Kind {
     turns: |step| once(step.can_be_interrupted(), 0),
     scenes,
     judge,
+    breaks_connections: true,
     ..OF_SERVICE
 };
 

@@ -11,5 +11,6 @@ pub(super) const KIND: Kind = Kind {
     checker: "atomicity",
     turns: |step| once(step.jobs != Jobs::None && !step.is_login, 0),
     scenes: |judge, spec| judge.aimed_at_its_jobs(spec, Fault::Kill, None),
+    breaks_connections: true,
     ..OF_JOBS
 };

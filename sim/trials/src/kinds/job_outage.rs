@@ -13,6 +13,7 @@ pub(super) const KIND: Kind = Kind {
     checker: "atomicity",
     turns: |step| once(step.jobs != Jobs::None && !step.is_login, 1),
     scenes,
+    breaks_connections: true,
     ..OF_JOBS
 };
 

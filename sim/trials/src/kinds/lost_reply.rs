@@ -10,5 +10,6 @@ pub(super) const KIND: Kind = Kind {
     checker: "atomicity",
     turns: |step| once(step.calls && step.can_be_interrupted(), usize::from(!step.is_one_transaction)),
     scenes: |judge, spec| judge.aimed_at_the_step(spec, Fault::LostReply, |it| it.commits),
+    breaks_connections: true,
     ..USUAL
 };

@@ -97,6 +97,8 @@ pub(crate) struct Kind {
     pub(crate) waits_for_jobs: bool,
     /// See [`crate::Setting::starts_anew`].
     pub(crate) starts_anew: bool,
+    /// See [`crate::Setting::loses_sockets`].
+    pub(crate) breaks_connections: bool,
     /// See [`is_of_service`].
     is_of_service: bool,
     /// A second user signs in first.
@@ -119,6 +121,7 @@ const USUAL: Kind = Kind {
     is_likely: |_, _| true,
     waits_for_jobs: false,
     starts_anew: false,
+    breaks_connections: false,
     is_of_service: false,
     has_two_users: false,
     prelude: None,

@@ -21,6 +21,7 @@ pub(super) const KIND: Kind = Kind {
         let alarm = judge.judge(scene)?.map(|it| judge.unless_due_to_a_job(it)).transpose()?;
         Ok(Vec::from_iter(alarm.flatten()))
     },
+    breaks_connections: true,
     ..USUAL
 };
 

@@ -11,18 +11,15 @@ pub(super) fn is_in_one_transaction(one: &Event, other: &Event) -> bool {
     (one.connection, one.statement.transaction) == (other.connection, other.statement.transaction)
 }
 
-fn is_an_insert(event: &Event) -> bool {
-    event.shape().get(..6).is_some_and(|it| it.eq_ignore_ascii_case("insert"))
-}
-
 /// One that says what to do about a conflict may change a row that is there.
 fn is_a_plain_insert(event: &Event) -> bool {
-    is_an_insert(event) && !event.shape().to_ascii_uppercase().contains(" ON ")
+    let shape = event.shape().to_ascii_uppercase();
+    shape.starts_with("INSERT") && !shape.contains(" ON ")
 }
 
 impl Rehearsal {
     /// Whether the statements of a step say all that it does to its stores.
-    pub(super) fn is_heard(&self, step: usize) -> bool {
+    pub(crate) fn is_heard(&self, step: usize) -> bool {
         let own = || self.profiles[step].own.iter().filter(|it| !it.is_external);
         own().any(|it| !self.tables_written(it).is_empty())
             && own().all(|it| !it.statement.is_opaque && self.sqlite_of(it).is_none())
@@ -94,15 +91,10 @@ impl Rehearsal {
         let mut all = match fault {
             Fault::Hold => self.holds((events, places), rival),
             Fault::Outage => [gaps, calls].concat(),
-            // An outage shows most of what a kill does, and needs no restart.
-            Fault::Kill => Vec::from_iter(gaps.first().copied()),
-            // A driver may send a statement again that is in no transaction, and only an insert does harm then.
-            _ => {
-                let is_lone = |it: &Event| it.statement.is_first_write && commits_data(it);
-                let inserts = among(&|place| is_lone(&events[place]) && is_an_insert(&events[place]));
-                let first = among(&|place| commits_data(&events[place])).first().copied();
-                inserts.last().copied().or(first).into_iter().chain(calls).collect()
-            }
+            // No outage stands for a kill, since a program may clean up after that.
+            Fault::Kill => gaps,
+            // Any of them may be sent again, by a driver or by the application.
+            _ => [among(&|place| commits_data(&events[place])), calls].concat(),
         };
         all.extend(places.last().filter(|_| all.is_empty()));
         all
@@ -229,11 +221,11 @@ mod tests {
     }
 
     #[test]
-    fn interruptions_come_between_commits_and_a_reply_is_lost_where_a_driver_may_insert_again() {
+    fn interruptions_come_in_each_gap_between_commits_and_each_commit_loses_its_reply() {
         let own = "[ i:orders ] i:lines u:stock";
         assert_eq!(likeliest(Fault::Outage, own, own), [3, 4].into());
-        assert_eq!(likeliest(Fault::Kill, own, own), [3].into());
-        assert_eq!(likeliest(Fault::LostReply, own, own), [3].into());
+        assert_eq!(likeliest(Fault::Kill, own, own), [3, 4].into());
+        assert_eq!(likeliest(Fault::LostReply, own, own), [2, 3, 4].into());
         for fault in [Fault::Outage, Fault::Kill, Fault::LostReply] {
             assert_eq!(likeliest(fault, "[ u:stock ]", "").len(), 1);
         }

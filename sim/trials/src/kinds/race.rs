@@ -38,8 +38,7 @@ fn conflicts(step: &Subject, rival: Option<&String>) -> bool {
 
 fn scenes(judge: &mut Judge<'_>, spec: &TrialSpec) -> Asked<Vec<PlannedScene>> {
     let own = Request::from(judge.setting.step);
-    let rival =
-        Request { is_rival: judge.setting.has_several_targets, ..spec.other.unwrap_or(own.step).into() };
+    let rival = judge.setting.as_a_rival(spec.other.unwrap_or(own.step).into());
     let mut all = between(judge, spec, [own.clone(), rival.clone()])?;
     if let Some(fresh) = if spec.other.is_none() && !all.is_empty() { judge.fresh(&own)? } else { None } {
         let more = between(judge, spec, [own, Request { is_rival: rival.is_rival, ..fresh }])?;
@@ -51,7 +50,7 @@ fn scenes(judge: &mut Judge<'_>, spec: &TrialSpec) -> Asked<Vec<PlannedScene>> {
 /// The races of the pair of the prelude.
 pub(super) fn after_a_prelude(judge: &mut Judge<'_>, spec: &TrialSpec) -> Asked<Vec<PlannedScene>> {
     let Some([own, rival]) = judge.setting.prelude.pair.clone() else { return Ok(Vec::new()) };
-    between(judge, spec, [own, Request { is_rival: judge.setting.has_several_targets, ..rival }])
+    between(judge, spec, [own, judge.setting.as_a_rival(rival)])
 }
 
 /// Of two different steps, each is held in turn.
@@ -66,7 +65,9 @@ pub(super) fn between(
         return Ok(Vec::new());
     }
     judge.memory.sent += &answer.sent.concat();
-    judge.memory.rival.get_or_insert_with(|| pair[1].clone());
+    if judge.memory.rival.is_none() || pair[1].step == pair[0].step && !pair[1].replacements.is_empty() {
+        judge.memory.rival = Some(pair[1].clone());
+    }
     judge.memory.sent.extend(pair[1].replacements.iter().map(|it| it.1.as_str()));
     let turned = (pair[0].step != pair[1].step).then(|| pair.iter().rev().cloned().collect());
     let mut all = Vec::new();

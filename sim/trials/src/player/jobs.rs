@@ -188,15 +188,16 @@ impl<L: Lab> Player<'_, L> {
         }
     }
 
-    /// If the step has jobs, janitors then get their time.
+    /// If the step has jobs, the day passes hour by hour, since a janitor may count its turns before it gives one up.
     pub(super) async fn let_a_day_pass(&self) -> Result<(), L::Halt> {
         self.pause_schedulers(false);
-        leap(self.lab, A_DAY);
-        if self.setting.waits_for_jobs || self.rehearsal.has_jobs(self.step) {
-            let leaps = self.leaps().into_iter().chain([HOP; MANY_HOPS]).collect();
-            self.await_jobs(&Scene::default(), leaps, &mut Observation::default()).await?;
+        if !self.setting.waits_for_jobs && !self.rehearsal.has_jobs(self.step) {
+            leap(self.lab, A_DAY);
+            return Ok(());
         }
-        Ok(())
+        let hours = std::iter::repeat_n(AN_HOUR, A_DAY.as_secs().div_ceil(AN_HOUR.as_secs()) as usize);
+        let leaps = hours.chain(self.leaps()).chain([HOP; MANY_HOPS]).collect();
+        self.await_jobs(&Scene::default(), leaps, &mut Observation::default()).await
     }
 
     /// After the injection point has been caught.

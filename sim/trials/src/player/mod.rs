@@ -146,7 +146,7 @@ impl<'a, L: Lab> Player<'a, L> {
             }
             match self.setting.waits_for_jobs && !scene.is_a_race() {
                 true => self.send_and_await_jobs(scene, &walk, &mut seen).await,
-                false => Ok(self.send_all(scene, &walk, &mut seen).await),
+                false => self.send_all(scene, &walk, &mut seen).await,
             }
         };
         let sent = rt::select! {
@@ -164,6 +164,9 @@ impl<'a, L: Lab> Player<'a, L> {
         let mut walks;
         (seen.answers, walks) = sent.into_iter().unzip::<_, _, _, Vec<Walk>>();
         let mut has_restarted = self.come_back(scene).await? || self.setting.waits_for_jobs;
+        if !scene.requests.iter().any(|request| request.follows_a_reconnection) {
+            self.reconnect(scene.depth, &walk).await;
+        }
         self.retry(scene, &mut walks, &mut seen).await;
         if scene.depth == Depth::Aged {
             if scene.variation != Variation::NoRestart {
@@ -202,6 +205,7 @@ impl<'a, L: Lab> Player<'a, L> {
                 sleep(A_LITTLE_LATER).await;
             }
             Variation::Reseeded(salt) => lab.reseed(salt),
+            Variation::After(time) => sleep(time).await,
             Variation::RestartedBefore(salt) => {
                 lab.reseed(salt);
                 lab.start_afresh();
@@ -282,7 +286,12 @@ impl<'a, L: Lab> Player<'a, L> {
         }
     }
 
-    async fn send_all(&self, scene: &Scene, walk: &Walk, seen: &mut Observation) -> Vec<Sent> {
+    async fn send_all(
+        &self,
+        scene: &Scene,
+        walk: &Walk,
+        seen: &mut Observation,
+    ) -> Result<Vec<Sent>, L::Halt> {
         let (lab, mut all) = (self.lab, Vec::new());
         match (&scene.kind, &scene.requests[..]) {
             (SceneKind::Race(_), [first, second]) => {
@@ -310,13 +319,18 @@ impl<'a, L: Lab> Player<'a, L> {
                 lab.reseed(luck.rotate_right(8));
                 lab.cut_power();
                 seen.hot_journals = self.hot_journals();
-                return all;
+                return Ok(all);
             }
             (_, requests) => {
                 let mut second = self.second.clone().unwrap_or_default();
                 for request in requests {
                     if !all.is_empty() {
                         self.settle(Depth::Stored).await;
+                    }
+                    if request.follows_a_restart {
+                        self.restart(false).await?;
+                    } else if request.follows_a_reconnection {
+                        self.reconnect(scene.depth, walk).await;
                     }
                     let sent =
                         self.submit(request, if request.is_second { &second } else { walk }.clone()).await;
@@ -330,7 +344,7 @@ impl<'a, L: Lab> Player<'a, L> {
             }
         }
         self.settle(scene.depth).await;
-        all
+        Ok(all)
     }
 
     fn hot_journals(&self) -> Vec<String> {
@@ -364,10 +378,25 @@ impl<'a, L: Lab> Player<'a, L> {
         std::future::pending().await
     }
 
+    /// A fault may cost the user their WebSockets, and a server may store who comes and goes. So the reference runs of such a
+    /// trial lose theirs too.
+    async fn reconnect(&self, depth: Depth, walk: &Walk) {
+        if !self.setting.loses_sockets {
+            return;
+        }
+        self.lab.close_the_sockets().await;
+        self.settle(Depth::Stored).await;
+        if depth > Depth::Stored {
+            self.lab.open_the_sockets(self.step, walk).await;
+            self.settle(Depth::Stored).await;
+        }
+    }
+
     /// An application is dear to start, and its stores can be read without it.
     async fn start(&self, depth: Depth) -> Result<bool, L::Halt> {
         let has_started = self.lab.start(depth > Depth::Stored).await?;
         if has_started {
+            self.lab.close_the_sockets().await;
             self.settle(depth).await;
         }
         Ok(has_started)

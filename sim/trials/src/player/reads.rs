@@ -10,7 +10,7 @@ use rt::time::Instant;
 use seedstorm_load::walk::{Reply, Walk};
 use seedstorm_template::secrets::MASK;
 use serde_json::json;
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
 pub(crate) const MOST_READS: usize = 40;
@@ -175,6 +175,18 @@ impl<L: Lab> Player<'_, L> {
         }
     }
 
+    /// Adds a read to those of its user and path that were `asked`, unless it repeats one. A browser's way to a page, such as
+    /// its `referer`, counts only if the visit has got another kind of reply with it.
+    fn is_another_read(&self, read: usize, asked: &mut Vec<usize>) -> bool {
+        let (steps, profiles) = (self.lab.steps(), &self.rehearsal.profiles);
+        let is_new = asked.iter().all(|other| {
+            steps[*other].navigation != steps[read].navigation
+                && profiles[*other].columns != profiles[read].columns
+        });
+        asked.extend(is_new.then_some(read));
+        is_new
+    }
+
     async fn read_each(
         &self,
         reads: &[usize],
@@ -183,7 +195,7 @@ impl<L: Lab> Player<'_, L> {
         seen: &mut Observation,
     ) {
         let (lab, mut asked, probe) =
-            (self.lab, BTreeSet::new(), self.rehearsal.credentials.as_ref().map(|it| it.probe));
+            (self.lab, BTreeMap::new(), self.rehearsal.credentials.as_ref().map(|it| it.probe));
         let mut has_logged_in = false;
         for walk in walks.iter_mut().rev() {
             // The probe is sent only once, and all requests are one user's.
@@ -195,8 +207,9 @@ impl<L: Lab> Player<'_, L> {
                 let given = step.needs.iter().filter(|it| reading.given.contains(it));
                 let values = Vec::from_iter(given.map(|name| walk.value(step, *name).cloned()));
                 let may_differ = !step.is_safe() || step.path.contains(MASK);
+                let read = (&step.path, step.sender, may_differ.then_some(*number), values);
                 walk.values_for(step).is_some()
-                    && asked.insert((&step.path, step.sender, may_differ.then_some(*number), values))
+                    && self.is_another_read(*number, asked.entry(read).or_default())
             };
             let mut own = Vec::from_iter(reads.iter().copied().filter(is_new));
             // The probe comes first, since only its refusal may be known.

@@ -64,7 +64,7 @@ pub async fn go_on(lab: &impl Lab, step: usize, walk: &mut Walk) -> Option<Reply
     let (began, limit) = (Instant::now(), if step == 0 { lab.recovery() } else { Duration::ZERO });
     let may_wait = lab.is_recorded() && !lab.steps()[step].is_safe();
     loop {
-        let reply = insist(lab, &step.into(), walk, began + limit).await?;
+        let reply = insist(lab, &Request { is_in_turn: true, ..step.into() }, walk, began + limit).await?;
         let is_early = reply.failure.is_some() && matches!(reply.status, Some(404 | 409 | 423 | 425));
         if !is_early || !may_wait || !pause_before(began + LONGEST_PAUSE, began).await {
             return Some(reply);

@@ -7,7 +7,7 @@ use proptest::collection::{btree_map, vec};
 use proptest::prelude::*;
 use seedstorm_load::{Capture, Script};
 use serde_json::json;
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::io::{BufRead, BufReader, Write};
 use std::net::TcpListener;
 use std::thread;
@@ -16,21 +16,21 @@ const REPLY: &[u8] =
     b"HTTP/1.1 200 OK\r\ncontent-type: text/html\r\nconnection: close\r\ncontent-length: 0\r\n\r\n";
 const BOUNDARY: &str = "recorded-boundary";
 
-/// Without what belongs to its connection, and with the recorded boundary, which each sender draws.
+/// With the recorded host, and with the recorded boundary, which each sender draws.
 #[derive(Clone, Debug, PartialEq)]
 struct Request {
     line: String,
-    headers: BTreeMap<String, Vec<u8>>,
+    headers: Vec<(String, Vec<u8>)>,
     body: Vec<u8>,
 }
 
 impl Request {
     fn bytes(&self) -> Vec<u8> {
-        let mut all = format!("{} HTTP/1.1\r\nhost: localhost\r\n", self.line).into_bytes();
+        let mut all = format!("{} HTTP/1.1\r\n", self.line).into_bytes();
         for (name, value) in &self.headers {
             all.extend([name.as_bytes(), b": ", value, b"\r\n"].concat());
         }
-        [all, format!("content-length: {}\r\n\r\n", self.body.len()).into(), self.body.clone()].concat()
+        [&all[..], b"\r\n", &self.body].concat()
     }
 
     fn read(stream: &mut impl BufRead) -> Self {
@@ -40,22 +40,21 @@ impl Request {
             let (name, value) = line.split_at(line.iter().position(|byte| *byte == b':').unwrap());
             (String::from_utf8(name.to_vec()).unwrap(), value[1..].trim_ascii().to_vec())
         };
-        let mut headers = BTreeMap::from_iter(lines.take_while(|line| !line.is_empty()).map(header));
-        let length = headers
-            .remove("content-length")
-            .map_or(0, |text| str::from_utf8(&text).unwrap().parse().unwrap());
-        let mut body = vec![0; length];
+        let mut headers = Vec::from_iter(lines.take_while(|line| !line.is_empty()).map(header));
+        let place = |name: &str| headers.iter().position(|(own, _)| own.eq_ignore_ascii_case(name));
+        let (host, length, content_type) = (place("host"), place("content-length"), place("content-type"));
+        let text =
+            |place: Option<usize>| place.map(|place| String::from_utf8_lossy(&headers[place].1).into_owned());
+        let (mut body, media_type) =
+            (vec![0; text(length).map_or(0, |text| text.parse().unwrap())], text(content_type));
         stream.read_exact(&mut body).unwrap();
-        headers.retain(|name, _| !["host", "user-agent"].contains(&name.as_str()));
-        let content_type = headers.entry("content-type".into()).or_default();
-        if let Some((start, boundary)) =
-            String::from_utf8_lossy(&content_type.clone()).split_once("boundary=")
-        {
-            *content_type = format!("{start}boundary={BOUNDARY}").into();
+        headers[host.unwrap()].1 = "localhost".into();
+        if let Some((start, boundary)) = media_type.unwrap_or_default().split_once("boundary=") {
             let letters = String::from_iter(body.iter().copied().map(char::from)).replace(boundary, BOUNDARY);
             body = letters.chars().map(|letter| letter as u8).collect();
+            headers[content_type.unwrap()].1 = format!("{start}boundary={BOUNDARY}").into();
+            headers[length.unwrap()].1 = body.len().to_string().into();
         }
-        headers.retain(|_, value| !value.is_empty());
         Request { line, headers, body }
     }
 }
@@ -91,12 +90,21 @@ fn requests() -> impl Strategy<Value = Request> {
         vec(0xa1..=0xff_u8, 1..4),
     ];
     let path = "(/[a-z]{1,4}(\\.js|\\.png|%20x)?){1,3}(\\?[a-c]=(\\+|%2B|[a-z]){0,3}(&[a-c]=?)?)?";
-    ("GET|POST|PUT|DELETE", path, btree_map(name, value, 0..4), bodies()).prop_map(
-        |(method, path, mut headers, (content_type, mut body))| {
-            match method.as_str() {
-                "GET" => body.clear(),
-                _ => drop(headers.insert("content-type".into(), content_type.into())),
+    let spellings = vec((any::<u8>(), any::<bool>()), 6);
+    ("GET|POST|PUT|DELETE", path, btree_map(name, value, 0..4), bodies(), spellings).prop_map(
+        |(method, path, mut headers, (content_type, mut body), spellings)| {
+            headers.insert("host".into(), "localhost".into());
+            if method == "GET" {
+                body.clear();
+            } else {
+                headers.insert("content-type".into(), content_type.into());
+                headers.insert("content-length".into(), body.len().to_string().into());
             }
+            let spelled = |((name, value), (rank, is_in_capitals)): ((String, _), _)| {
+                (rank, (if is_in_capitals { name.to_uppercase() } else { name }, value))
+            };
+            let ranked = BTreeSet::from_iter(headers.into_iter().zip(spellings).map(spelled));
+            let headers = ranked.into_iter().map(|(_, header)| header).collect();
             Request { line: format!("{method} {path}"), headers, body }
         },
     )

@@ -11,7 +11,9 @@ use seedstorm_load::{Script, SiteCookies};
 use serde_json::{Value, json};
 
 /// `@` stands for the value.
-const REPLIES: [&str; 5] = [
+const REPLIES: [&str; 7] = [
+    "200\nx-proof: @",
+    "200\nlink: </items?after=@>; rel=next",
     "201\n\n{\"id\": \"@\"}",
     "201\n\n{\"data\": {\"list\": [{\"ref\": \"@\"}]}}",
     "201\n\n{\"link\": \"/items/items/@/\"}",

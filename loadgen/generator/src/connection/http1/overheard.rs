@@ -12,6 +12,8 @@ use tokio_tungstenite::tungstenite::protocol::frame::coding::{Data, OpCode};
 
 /// After its first line, a request reads like an answer whose body is empty unless a later header says otherwise.
 const AS_ANSWER: &[u8] = b"HTTP/1.1 200 OK\r\ncontent-length: 0\r\n";
+/// The header in that, which the request has not had.
+const ADDED: &[u8] = b"content-length: 0\r\n";
 const SWITCHING: &[u8] = b"HTTP/1.1 101";
 
 /// A request, and its answer if that came whole.
@@ -104,6 +106,9 @@ impl Conversation {
                 }
                 let request = &mut all[*number].request;
                 *request = reading.take().map(|(reader, _)| reader.finish().0);
+                if let Some(Answer { lines, .. }) = request {
+                    *lines = lines.slice(memmem::find(lines, ADDED).map_or(0, |start| start + ADDED.len())..);
+                }
             }
             let Some(end) = memchr(b'\n', buffer) else {
                 let may_be_method = buffer.trim_ascii_start().first().is_none_or(u8::is_ascii_alphabetic);

@@ -48,6 +48,8 @@ pub(super) struct Exchange {
     pub(super) headers: Vec<(String, String)>,
     /// The names of those whose bytes were no UTF-8.
     pub(super) latin1_headers: Vec<String>,
+    /// The names of those that it was sent with over HTTP/1.1, in their spelling and order.
+    pub(super) header_order: Vec<String>,
     /// Its body is without the compression that its headers name.
     pub(super) is_unpacked: bool,
     pub(super) credentials: Option<(String, String)>,
@@ -107,6 +109,7 @@ impl Exchange {
             url,
             headers: Vec::new(),
             latin1_headers: Vec::new(),
+            header_order: Vec::new(),
             is_unpacked: false,
             credentials,
             body: None,

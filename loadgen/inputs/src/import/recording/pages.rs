@@ -1,4 +1,4 @@
-//! Patterns for values that stand anywhere in a response: ids in links, and tokens in scripts or in a redirect's query.
+//! Patterns for values that stand anywhere in a response: ids in links, and tokens in scripts or in headers.
 //!
 //! Each pattern is tried on the recorded response, and is used only if it finds the value there.
 
@@ -9,6 +9,7 @@ use memchr::memmem;
 use regex::{Regex, escape};
 use std::collections::{BTreeSet, VecDeque};
 
+const LOCATION: &str = "location";
 /// The bytes that are searched for one recording. Each new value is looked for in all earlier responses.
 const SEARCHED_MAX: usize = 4 << 30;
 /// The same for the values that no rule links, of which nearly all are constants.
@@ -34,8 +35,8 @@ pub(in crate::import) fn is_token(value: &str) -> bool {
 #[derive(Debug)]
 struct Page {
     step: usize,
-    /// The text is the header `location`, and not the body.
-    is_location: bool,
+    /// The text is that of this header, and not the body.
+    header: Option<String>,
     text: String,
     /// What had been typed before it, the latest first.
     labels: VecDeque<String>,
@@ -53,9 +54,16 @@ pub(super) struct Pages {
 
 impl Pages {
     pub(super) fn learn(&mut self, step: usize, response: &Response) {
-        let location = header(&response.headers, "location").map(|text| (true, text));
-        for (is_location, text) in location.into_iter().chain([(false, &*response.body)]) {
-            self.all.push(Page { step, is_location, text: text.to_owned(), labels: self.labels.clone() });
+        let location = header(&response.headers, LOCATION).map(|text| (Some(LOCATION.to_owned()), text));
+        // A cookie is linked by its name.
+        let others = response.headers.iter().filter(|(name, text)| {
+            ![LOCATION, "set-cookie"].contains(&name.as_str())
+                && name.parse::<http::HeaderName>().is_ok()
+                && text.split(|letter| " ,;\"'<>?&=/".contains(letter)).chain([&**text]).any(is_token)
+        });
+        let others = others.map(|(name, text)| (Some(name.clone()), &**text));
+        for (header, text) in location.into_iter().chain([(None, &*response.body)]).chain(others) {
+            self.all.push(Page { step, header, text: text.to_owned(), labels: self.labels.clone() });
         }
     }
 
@@ -78,7 +86,10 @@ impl Pages {
 
     /// Whether a value is first seen in where a reply leads to.
     pub(super) fn is_first_in_a_location(&self, value: &str) -> bool {
-        self.all.iter().find(|page| has_word(&page.text, value)).is_some_and(|page| page.is_location)
+        self.all
+            .iter()
+            .find(|page| has_word(&page.text, value))
+            .is_some_and(|page| page.header.as_deref() == Some(LOCATION))
     }
 
     /// A pattern for the end of a text, if that is a path whose last segments are drawn.
@@ -104,7 +115,7 @@ impl Pages {
     /// The first response with `value` right after `prefix`, and how to extract it. An empty prefix stands for any.
     pub(super) fn find(&mut self, prefix: &str, value: &str) -> Option<(usize, Extraction)> {
         let (wanted, class) = (format!("{prefix}{value}"), class(value, prefix.is_empty()));
-        for Page { step, is_location, text, labels } in &self.all {
+        for Page { step, header, text, labels } in &self.all {
             self.searched += text.len();
             if self.is_exhausted() {
                 break;
@@ -138,12 +149,12 @@ impl Pages {
             let quote = text[..at].chars().next_back().filter(|it| "\"'".contains(*it));
             let quoted = || counted(format!("[^{}]+", quote?));
             let pattern = pattern.or_else(|| counted(format!("{class}+"))).or_else(in_a_path).or_else(quoted);
-            match pattern {
-                Some(_) if *is_location => {
-                    return Some((*step, Extraction::Header { name: "location".to_owned(), pattern }));
+            match (pattern, header.clone()) {
+                (pattern @ Some(_), Some(name)) => {
+                    return Some((*step, Extraction::Header { name, pattern }));
                 }
-                Some(pattern) => return Some((*step, Extraction::Pattern(pattern))),
-                None => {}
+                (Some(pattern), None) => return Some((*step, Extraction::Pattern(pattern))),
+                (None, _) => {}
             }
         }
         None

@@ -96,6 +96,7 @@ impl Values<'_> {
             extract: exchange.extract.clone(),
             method: exchange.method.clone(),
             latin1_headers: exchange.latin1_headers.clone(),
+            header_order: exchange.header_order.clone(),
             path: self.path(exchange, target),
             // Conditional headers are not kept, so what was 304 will be 200.
             statuses: status

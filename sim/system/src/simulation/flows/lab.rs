@@ -176,8 +176,12 @@ impl Lab for SimulatedLab<'_> {
         self.sockets.borrow_mut().openings = steps.iter().map(|step| self.steps()[*step].clone()).collect();
     }
 
-    fn keep_the_sockets(&self) {
-        self.sockets.borrow_mut().are_kept = true;
+    async fn close_the_sockets(&self) {
+        self.close_all_tabs().await;
+    }
+
+    async fn open_the_sockets(&self, step: usize, walk: &Walk) {
+        self.open_the_first_tab(step, walk).await;
     }
 
     fn with_trace<T>(&self, look: impl FnOnce(&mut Trace) -> T) -> T {

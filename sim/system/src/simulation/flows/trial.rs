@@ -131,7 +131,8 @@ impl SimulatedLab<'_> {
     /// Only the first trials of a step share their reference runs.
     fn mark_the_setting(&self, setting: &Setting, before: &[usize]) {
         let plan = self.context.stage.plan();
-        let manner = (setting.waits_for_jobs.then_some(&setting.paused_schedulers), setting.starts_anew);
+        let schedulers = setting.waits_for_jobs.then_some(&setting.paused_schedulers);
+        let manner = (schedulers, setting.starts_anew, setting.loses_sockets);
         match plan.has(&AIMS) {
             true => self.mark_the_moment(&(
                 before,

@@ -28,6 +28,7 @@ PAGE = b"""<link rel=icon href=data:,><img src=/done.png><script>
 })();
 </script>"""
 done = threading.Event()
+PROOF, CHECK = secrets.token_hex(16), secrets.token_hex(16)
 
 
 def sql(text, *values):
@@ -53,7 +54,7 @@ class Handler(BaseHTTPRequestHandler):
             print("the board gives up", flush=True)
             os._exit(3)
         if self.path == "/login":
-            wanted = os.environ.get("HASH")
+            wanted = os.environ.get("HASH") or os.environ.get("PASSWORD_HASH")
             if password := os.environ.get("ADMIN_PASSWORD"):
                 wanted = hashlib.sha1(password.encode()).hexdigest()
             if wanted and wanted != hashlib.sha1(json.loads(body)["password"].encode()).hexdigest():
@@ -63,6 +64,10 @@ class Handler(BaseHTTPRequestHandler):
         if self.path == "/notes":
             sql("INSERT INTO notes VALUES (?)", word := "".join(random.sample("bcdfghjklmnpqrstvwxz", 6)))
             return self.answer({"ref": word}, 201)
+        if self.path == "/signed":
+            return self.answer({}, 200 if (self.headers["x-proof"], body.decode()) == (PROOF, f"check={CHECK}") else 403)
+        if self.path == "/exports":
+            return self.answer({}, 202)
         if self.path == "/pins":
             ((word,),) = sql("SELECT * FROM notes")
             return self.answer({"ok": body.decode() == word[::-1]})
@@ -79,6 +84,11 @@ class Handler(BaseHTTPRequestHandler):
         if self.path.startswith("/broken"):
             print("the template is missing for", self.headers["authorization"].split()[1], flush=True)
             return self.answer({}, 500)
+        if self.path == "/form":
+            page = f'<form><input type="hidden" name="check" value="{CHECK}"></form>'
+            return self.answer(page.encode(), kind=b"text/html", more=f"x-proof: {PROOF}\r\n".encode())
+        if self.path == "/progress":
+            return self.answer(b"", 302, more=b"location: /cards\r\n")
         if self.path == "/echo":
             return self.answer({"key": self.headers["x-api-key"]})
         if self.path.startswith("/done.png"):

@@ -3,16 +3,20 @@
 import base64
 import contextlib
 import json
+import os
 import random
 import secrets
+import select
 import sqlite3
 import sys
 import time
 from datetime import datetime, timedelta
-from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
+from http.server import BaseHTTPRequestHandler, HTTPServer, ThreadingHTTPServer
 
-IS_FIXED = sys.argv[1] == "fixed"
+IS_FIXED = sys.argv[1] != "broken"
 RENT = timedelta(minutes=10)
+QUARTER_S = 900
+memory = {"votes": 40, "worker": "ann"}
 SCHEMA = """
 CREATE TABLE IF NOT EXISTS cell (name PRIMARY KEY, value);
 CREATE TABLE IF NOT EXISTS item (id INTEGER PRIMARY KEY, kind, value);
@@ -79,9 +83,26 @@ def place_an_order(db):
     return 200, {}
 
 
+def park(db):
+    """It rounds to quarters of an hour, of which one ends between a kill and its retry."""
+    put(db, "state", "paying")
+    border = value_of(db, "border")
+    start = max(value_of(db, "until") or 0, border + (time.time() - border) // QUARTER_S * QUARTER_S + QUARTER_S)
+    db.execute("INSERT OR REPLACE INTO cell VALUES ('until', ?), ('state', 'paid')", [int(start) + 2 * QUARTER_S])
+
+
 def post(db, name, argument):
     if name == "update":
         put(db, argument, UPDATES[argument](value_of(db, argument)))
+    elif name == "copy":
+        memory["votes"] += 1
+        put(db, "votes", memory["votes"])
+    elif name == "sign":
+        add(db, "signature", memory["worker"])
+    elif name == "align":
+        put(db, "border", int(time.time()) + int(argument))
+    elif name == "park":
+        park(db)
     elif name == "spend":
         spend(db)
     elif name == "swap":
@@ -126,8 +147,12 @@ def post(db, name, argument):
 def get(db, name, argument):
     if name == "queue":
         return json.loads(value_of(db, "queue") or "[]")
-    elif name == "cell":
+    elif name in ("cell", "fresh"):
         return {"value": value_of(db, argument)}
+    elif name == "signatures":
+        return [{"by": row[0]} for row in db.execute("SELECT value FROM item")]
+    elif name == "ticket":
+        return {"state": value_of(db, "state"), "until": value_of(db, "until")}
     elif name == "paid":
         return {"value": value_of(db, f"paid {argument}")}
     elif name == "number":
@@ -165,7 +190,8 @@ class Handler(BaseHTTPRequestHandler):
 
     def do_GET(self):
         with connect() as db:
-            self.answer(200, get(db, *self.route()))
+            is_withheld = self.route()[0] == "fresh" and self.headers["cache-control"] != "no-cache"
+            self.answer(200, {} if is_withheld else get(db, *self.route()))
 
     def do_POST(self):
         with connect() as db:
@@ -178,4 +204,15 @@ class Handler(BaseHTTPRequestHandler):
 
 with connect() as first:
     first.executescript(SCHEMA)
-ThreadingHTTPServer(("0.0.0.0", 8080), Handler).serve_forever()
+    memory["votes"] = value_of(first, "votes")
+if sys.argv[1] != "workers":
+    ThreadingHTTPServer(("0.0.0.0", 8080), Handler).serve_forever()
+# The second worker is slower, so it gets only the requests that find the first busy.
+server = HTTPServer(("0.0.0.0", 8080), Handler)
+server.socket.setblocking(False)
+if os.fork() == 0:
+    memory["worker"] = "bob"
+while select.select([server], [], []):
+    time.sleep(0.05 if memory["worker"] == "bob" else 0)
+    with contextlib.suppress(BlockingIOError):
+        server.process_request(*server.get_request())

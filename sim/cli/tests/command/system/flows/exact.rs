@@ -144,3 +144,24 @@ fn reads_follow_a_cursor_to_a_list_and_the_list_to_a_detail() {
         ["POST /order", "GET /index cursor /cursor", "GET /page/${cursor} id /0/id", "GET /parts/${id}"];
     assert_only_the_bug_fails("interruptions", &steps, "GET /parts");
 }
+
+#[test]
+fn a_stale_copy_in_each_worker_fails_and_the_name_of_a_worker_only_warns() {
+    assert!(run("races", "workers", &["POST /copy", "GET /cell/votes"], 1).contains("`cell.value` at 41"));
+    assert!(run("races", "workers", &["POST /sign", "GET /signatures"], 0).contains("worker-state"));
+}
+
+#[test]
+fn a_retry_may_round_a_time_to_the_next_quarter_of_an_hour() {
+    for seconds in [10, 15, 20] {
+        run("interruptions", "broken", &[&format!("POST /align/{seconds}"), "POST /park", "GET /ticket"], 0);
+    }
+}
+
+#[test]
+fn a_page_is_read_in_each_way_that_has_given_another_reply() {
+    let (sandbox, file) =
+        application("races", "broken", &["POST /update/votes", "GET /fresh/votes", "GET /fresh/votes"]);
+    sandbox.write("visit.toml", sandbox.read("visit.toml") + "headers.cache-control = 'no-cache'\n");
+    assert!(sandbox.test(&file, 2, 1).contains("at 41"));
+}

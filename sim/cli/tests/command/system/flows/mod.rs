@@ -17,6 +17,8 @@ mod overlap;
 mod real;
 mod record;
 mod service;
+#[cfg(feature = "second-tier")]
+mod sockets;
 mod sweep;
 
 use crate::Sandbox;

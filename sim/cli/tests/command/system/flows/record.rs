@@ -84,6 +84,64 @@ fn the_user_logs_in_with_the_password_of_their_env_file_and_the_visit_has_its_st
 }
 
 #[test]
+#[cfg(feature = "second-tier")]
+fn a_password_works_of_which_the_env_file_has_only_a_hash() {
+    let (sandbox, own, hash) =
+        (board("", ""), "my-0wn-Passphrase", "b802a30e2bb2fda09c38ebc893de8b0c71d6cfaa");
+    let service = "image: python, command: [/usr/bin/python3, -S, -B, /app/board.py], ports: ['8080:8080'], \
+        environment: { PASSWORD_HASH: '${PASSWORD_HASH}' }, volumes: ['./board.py:/app/board.py:ro', 'data:/data']";
+    sandbox.write("compose.yaml", format!("services: {{ web: {{ {service} }} }}\nvolumes: {{ data: }}"));
+    sandbox.write(".env", format!("PASSWORD_HASH={hash}"));
+    sandbox.line("init --force --host-programs", 0);
+    let screen = sandbox.record(&format!("{} && send $SEEDSTORM_URL/cards", LOGIN.replace(PASSWORD, own)), 0);
+    let shown = screen
+        + &sandbox.line("test --dry-run", 0)
+        + &sandbox.read("visit.toml")
+        + &sandbox.read("seedstorm.toml");
+    assert!(!shown.contains(own) && !shown.contains(hash), "{shown}");
+}
+
+#[test]
+fn a_list_of_ignored_files_that_cannot_be_written_costs_no_secret() {
+    let sandbox = board("env.HASH = '348284d602f77b2f3482f2a7b5fad81e083da3e1'", "");
+    sandbox.write(".gitignore/in-the-way", "");
+    assert!(sandbox.record(LOGIN, 2).contains("do not commit it"));
+    assert!(sandbox.read("visit.secrets").contains(PASSWORD));
+}
+
+#[test]
+fn a_token_in_a_header_and_one_in_a_page_need_no_edit() {
+    let sandbox = board("", "");
+    let script = r#"proof=$(send $SEEDSTORM_URL/form --show x-proof) && check=$(send $SEEDSTORM_URL/form | cut -d'"' -f6) &&
+        send $SEEDSTORM_URL/signed --header "X-Proof: $proof" --form check=$check"#;
+    let (screen, visit) = (sandbox.record(script, 0), sandbox.read("visit.toml"));
+    assert!(
+        screen.contains("Every step repeats") && visit.matches("\nextract.").count() == 2,
+        "{screen}{visit}"
+    );
+}
+
+#[test]
+fn a_progress_page_that_redirects_in_the_replay_since_its_job_is_done_needs_no_edit() {
+    let sandbox = board("", "scenario = 'visit.har'");
+    let entry = |method, path: &str, body: &str| {
+        let request = json!({"method": method, "url": format!("http://localhost:8080{path}")});
+        let response = json!({"status": 200, "content": {"text": body}});
+        json!({"startedDateTime": "2026-12-01T10:00:00Z", "request": request, "response": response})
+    };
+    let task = "5f0c1c9e-8a52-4c0e-9d3b-7f1f6f0f2a41";
+    let entries = [
+        entry("POST", "/exports", "{}"),
+        entry("GET", "/progress", &format!(r#"<div data-task="{task}">Please wait</div>"#)),
+        entry("GET", &format!("/tasks/{task}"), "{}"),
+        entry("GET", "/cards", "[]"),
+    ];
+    sandbox.write("visit.har", json!({"log": {"entries": entries}}).to_string());
+    let screen = sandbox.line("test --dry-run", 0);
+    assert!(screen.contains("FAILED   GET /progress") && screen.contains("ok       GET /cards"), "{screen}");
+}
+
+#[test]
 fn what_a_script_has_started_ends_with_it() {
     let sandbox = board("", "");
     let child = "trap 'touch ended; exit' TERM; touch began; while :; do sleep 0.1; done";

@@ -12,6 +12,7 @@ parser.add_argument("--json", help="post this as JSON")
 parser.add_argument("--form", help="post this as a form; - is standard input")
 parser.add_argument("--header", help="NAME: VALUE")
 parser.add_argument("--with-cookie", action="store_true", help="send the cookie that was set last")
+parser.add_argument("--show", help="print this header of the reply in place of its body")
 options = parser.parse_args()
 
 jar = Path("jar")
@@ -33,4 +34,7 @@ if cookie := reply.getheader("Set-Cookie"):
     jar.write_text(cookie.split(";")[0])
 if reply.status >= 400:
     sys.exit(f"the reply has the status {reply.status}")
-sys.stdout.buffer.write(reply.read())
+if options.show:
+    print(reply.getheader(options.show))
+else:
+    sys.stdout.buffer.write(reply.read())
