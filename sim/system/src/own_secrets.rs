@@ -4,6 +4,7 @@
 use crate::draft::{Draft, Options, compose, is_distinct, stand_in};
 use crate::file::read_small;
 use crate::{FileError, System};
+use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt::Write;
 use std::path::Path;
@@ -35,14 +36,22 @@ impl StandIns {
         StandIns(all)
     }
 
-    /// A visit's `text` with a stand-in for each secret that cannot be anything else, under whichever name it was sent.
+    /// A visit's `text` with a stand-in for each secret that cannot be anything else, under whichever name and in
+    /// whichever escapes it was sent.
     pub fn hide(&self, text: &str) -> String {
-        self.0
-            .iter()
-            .filter(|(_, secret)| is_distinct(secret))
-            .fold(text.to_owned(), |text, (stand_in, secret)| {
-                text.replace(secret, stand_in).replace(&escaped(secret), stand_in)
-            })
+        let mut all = Vec::from_iter(self.0.iter().filter(|(_, secret)| is_distinct(secret)));
+        all.sort_by_key(|(_, secret)| Reverse(secret.len()));
+        let (mut hidden, mut rest) = (String::new(), text);
+        while let Some(letter) = rest.chars().next() {
+            match all
+                .iter()
+                .find_map(|(stand_in, secret)| Some((stand_in, secret.chars().try_fold(rest, after)?)))
+            {
+                Some((stand_in, tail)) => (hidden, rest) = (hidden + stand_in, tail),
+                None => (hidden, rest) = (hidden + &rest[..letter.len_utf8()], &rest[letter.len_utf8()..]),
+            }
+        }
+        hidden
     }
 
     /// What the system file has in the place of a secret.
@@ -84,6 +93,27 @@ impl StandIns {
         }
         (text, values)
     }
+}
+
+/// The rest of a `text` that begins with a `letter`, as it stands or as a URL, a form, JSON or TOML escapes it.
+fn after(text: &str, letter: char) -> Option<&str> {
+    if letter.is_ascii_alphanumeric() {
+        return text.strip_prefix(letter);
+    }
+    let strip = |text, form: &str| {
+        str::split_at_checked(text, form.len()).filter(|(own, _)| own.eq_ignore_ascii_case(form))
+    };
+    let percents = String::from_iter(letter.to_string().bytes().map(|byte| format!("%{byte:02x}")));
+    let escaped = text.trim_start_matches('\\');
+    let forms = [
+        (text, percents.replace('%', "%25")),
+        (text, percents),
+        (text, if letter == ' ' { "+" } else { "\0" }.to_owned()),
+        (escaped, format!("u{:04x}", u32::from(letter))),
+        (escaped, letter.to_string()),
+    ];
+    let rest = forms.iter().find_map(|(text, form)| Some(strip(text, form)?.1));
+    rest.or_else(|| (letter == '\\' && escaped.len() < text.len()).then_some(escaped))
 }
 
 /// Where a text has a stand-in, and not a longer one that begins or ends like it.
@@ -142,5 +172,13 @@ mod tests {
             text = text.replace(&format!("${{env:{name}}}"), &value);
         }
         assert_eq!(text, "-pp@ss word db://app:p%40ss%20word@db other 4711 21003 10035");
+    }
+
+    #[test]
+    fn a_secret_is_hidden_in_any_escapes_and_where_it_begins_with_another() {
+        let secrets = [("one", "Velvet otter!77\"ä"), ("two", "Velvet otter!77\"ä-and-more")];
+        let stand_ins = StandIns(secrets.map(|(stand_in, secret)| (stand_in.into(), secret.into())).into());
+        let text = r#"Velvet+otter%2177%22%C3%A4 Velvet%20otter!77\\\"\u00E4 Velvet%2520otter!77"ä-and-more"#;
+        assert_eq!(stand_ins.hide(text), "one one two");
     }
 }

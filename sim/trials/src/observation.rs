@@ -39,7 +39,7 @@ pub(crate) struct Answer {
 
 impl Answer {
     pub(crate) fn of(reply: Option<Reply>, [sent_ns, at_ns]: [u64; 2]) -> Self {
-        let Some(Reply { sent, headers, status, location, body, failure }) = reply else {
+        let Some(Reply { sent, headers, status, location, body, failure, .. }) = reply else {
             return Answer { sent_ns, at_ns, words: "not sent".into(), ..Answer::default() };
         };
         let mut cells = cells_of(&body);

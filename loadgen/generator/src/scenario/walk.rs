@@ -11,7 +11,7 @@ use crate::connection::{Answer, Failure, Network};
 use crate::measurement::Outcome;
 use futures::FutureExt;
 use futures::future::BoxFuture;
-pub use seedstorm_load_inputs::import::{MissingLinks, Replayed};
+pub use seedstorm_load_inputs::import::{MissingLinks, Recheck, Replayed};
 use std::collections::BTreeMap;
 use std::ops::Range;
 use std::sync::atomic::{AtomicU32, Ordering::Relaxed};
@@ -103,6 +103,8 @@ pub struct Reply {
     pub location: Option<String>,
     /// Decoded.
     pub body: Vec<u8>,
+    /// The messages on a WebSocket that the step has let pass before that.
+    pub earlier: Vec<Vec<u8>>,
     /// Why it does not count as a success, with words for that which show no secret.
     pub failure: Option<(Failure, String)>,
 }
@@ -329,6 +331,9 @@ impl Visitor {
         let Fetched { answer, diverted_by } = match &call.wait {
             Some(wait) => {
                 let matches = |answer: &Answer, jar: &Jar| {
+                    if call.is_on_a_socket && reply.status.is_some() {
+                        reply.earlier.push(std::mem::take(&mut reply.body));
+                    }
                     // A wait that ends without a match has still been answered.
                     reply.keep(answer);
                     call.expected.check(answer, jar, &mut visit.context).map(drop)

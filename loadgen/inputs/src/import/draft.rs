@@ -1,5 +1,6 @@
 //! The requests of a draft, and the TOML that they are written as.
 
+use super::answers::Sign;
 use super::headers::Orders;
 use super::text::Text;
 use chrono::{DateTime, Datelike};
@@ -109,8 +110,7 @@ pub(super) struct Message {
     /// Of that first one: each heartbeat of the server, with its reply.
     pub(super) heartbeats: BTreeMap<String, String>,
     pub(super) closes: bool,
-    /// A pointer and a value by which its answer is told from other messages.
-    pub(super) answer: Option<(String, Text)>,
+    pub(super) answer: Option<Sign<Text>>,
 }
 
 #[derive(Debug)]
@@ -161,7 +161,12 @@ impl Step {
     pub(super) fn texts(&mut self) -> Vec<&mut Text> {
         let mut all = vec![&mut self.path];
         all.extend(self.headers.values_mut());
-        all.extend(self.message.iter_mut().flat_map(|it| &mut it.answer).map(|it| &mut it.1));
+        all.extend(
+            self.message
+                .iter_mut()
+                .flat_map(|it| &mut it.answer)
+                .map(|(Sign::Id(_, text) | Sign::Words(text))| text),
+        );
         all.extend(self.basic_auth.iter_mut().flat_map(|(user, password)| [user, password]));
         match &mut self.body {
             Some(Body::Text(text)) => all.push(text),
@@ -242,8 +247,10 @@ impl Message {
             .heartbeats
             .iter()
             .map(|(message, reply)| format!("heartbeats.{} = {}", quoted(message), quoted(reply)));
-        let answer =
-            self.answer.iter().map(|(at, value)| format!("json.{} = {}", key(at), value.as_a_check()));
+        let answer = self.answer.iter().map(|sign| match sign {
+            Sign::Id(pointer, value) => format!("json.{} = {}", key(pointer), value.as_a_check()),
+            Sign::Words(words) => format!("contains = {}", quoted(words)),
+        });
         [format!("socket = {}", self.socket)]
             .into_iter()
             .chain(heartbeats)

@@ -95,6 +95,7 @@ pub(super) fn recording(
     let writes_ms = BTreeSet::from_iter(
         entries.iter().filter(|it| it["request"]["method"] != "GET").filter_map(start_ms),
     );
+    let actions_ms = &writes_ms | &entries.iter().flat_map(websocket::sent_ms).collect();
     let of_workers = BTreeSet::from_iter(entries.iter().filter(|it| !is_via_a_worker(it)).map(request_line));
     for (place, entry) in in_order(entries) {
         let request = &entry["request"];
@@ -103,7 +104,7 @@ pub(super) fn recording(
         } else if was_woken(entry, &writes_ms) {
             *skipped.entry(WAITING).or_default() += 1;
             continue;
-        } else if let Some(messages) = websocket::messages(entry, sockets + 1) {
+        } else if let Some(messages) = websocket::messages(entry, sockets + 1, &actions_ms) {
             sockets += 1;
             let heartbeats = messages
                 .iter()

@@ -9,8 +9,9 @@ use std::collections::{BTreeMap, BTreeSet};
 
 /// Stands for the part of a heartbeat that varies.
 const ANY: char = '…';
-/// A program replies within this time, and a heartbeat comes no more often.
+/// A program replies within this time, and a heartbeat that needs a reply comes no more often.
 const REACTION_MS: i64 = 500;
+const SHORTEST_PERIOD_MS: i64 = 50;
 
 /// Those of one socket.
 #[derive(Default)]
@@ -87,12 +88,15 @@ impl Heartbeats {
                 if parts.starts_with(&repeated)
                     && is_plain(&message)
                     && is_plain(&reply)
-                    && comes_unasked(messages, places)
+                    && comes_unasked(messages, places, &next)
                 {
                     found.places.extend(places.iter().chain(&next));
                     found.replies.insert(message, reply);
                 }
-            } else if is_plain(&message) && is_steady(messages, places) && comes_unasked(messages, places) {
+            } else if is_plain(&message)
+                && is_steady(messages, places)
+                && comes_unasked(messages, places, &[])
+            {
                 found.places.extend(places);
                 found.replies.insert(message, String::new());
             }
@@ -106,22 +110,26 @@ fn is_plain(text: &str) -> bool {
     find::in_text(text).is_empty() && !text.split(|letter: char| !letter.is_alphanumeric()).any(is_token)
 }
 
-/// Whether most of these messages come after a silence, unlike answers.
-fn comes_unasked(messages: &[Value], places: &[usize]) -> bool {
-    let follows_a_silence = |place: &&usize| {
-        place
-            .checked_sub(1)
-            .is_some_and(|before| time_ms(&messages[**place]) - time_ms(&messages[before]) >= REACTION_MS)
+/// Whether most of these messages follow no message of the client, or only one of their own `replies` and a silence.
+fn comes_unasked(messages: &[Value], places: &[usize], replies: &[usize]) -> bool {
+    let is_unasked = |place: &&usize| {
+        place.checked_sub(1).is_some_and(|before| {
+            let follows_a_silence = time_ms(&messages[**place]) - time_ms(&messages[before]) >= REACTION_MS;
+            match is_sent(&messages[before]) {
+                true => replies.contains(&before) && follows_a_silence,
+                false => replies.is_empty() || follows_a_silence,
+            }
+        })
     };
-    2 * places.iter().filter(follows_a_silence).count() >= places.len()
+    2 * places.iter().filter(is_unasked).count() >= places.len()
 }
 
-/// Whether three or more come at nearly equal intervals, and one of them answers nothing.
+/// Whether three or more come at nearly equal intervals, unlike the parts of one answer.
 fn is_steady(messages: &[Value], places: &[usize]) -> bool {
     let gaps = Vec::from_iter(
         places.windows(2).map(|pair| time_ms(&messages[pair[1]]) - time_ms(&messages[pair[0]])),
     );
     gaps.len() > 1
-        && gaps.iter().all(|gap| (gap - gaps[0]).abs() < REACTION_MS)
-        && places[1..].iter().any(|place| !is_sent(&messages[place - 1]))
+        && gaps[0] >= SHORTEST_PERIOD_MS
+        && gaps.iter().all(|gap| (gap - gaps[0]).abs() < REACTION_MS.min(gaps[0] / 2))
 }

@@ -18,6 +18,7 @@
 //! | `recheck` | what only a replay shows of a recording |
 //! | `source` | reads files, within limits |
 
+mod answers;
 mod assets;
 mod attachments;
 mod curl;

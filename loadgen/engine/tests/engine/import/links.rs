@@ -190,27 +190,61 @@ fn the_secret_in_a_line_of_a_frame_is_hidden() {
     assert!(text.contains("${env:PASSCODE}") && !text.contains("hunter"), "{text}");
 }
 
+/// The steps for a socket on which this was `said`. Each message has its second, and `>` if the client sends it.
+fn steps_of_a_socket(said: &str) -> Vec<Value> {
+    let message = |word: &str| {
+        let (second, data) = word.split_once(['<', '>']).expect("a direction");
+        let time = 1_896_087_600.0 + second.parse::<f64>().expect("a second");
+        json!({"type": if word.contains('>') { "send" } else { "receive" }, "data": data, "time": time})
+    };
+    let mut socket = entry(0, "GET wss://shop.example/live\nupgrade: websocket", "101");
+    socket["_webSocketMessages"] = said.split(' ').map(message).collect();
+    let file: Value = toml::from_str(&draft(&[socket])).expect("a table");
+    file["flow"][0]["step"].as_array().expect("steps").clone()
+}
+
 #[test]
 fn a_heartbeat_is_known_by_its_rhythm_and_by_no_word() {
-    // Each message has its second, and `>` if the client sends it.
     for (said, heartbeats, bodies) in [
         ("0>add 0<ok 5<knock:98! 5>here:98 10<knock:103! 10>here:103", json!({"knock:…!": "here:…"}), 1),
         ("0>add 0<ok 5<tick 10<tick 12>add 12<ok 15<tick", json!({"tick": ""}), 2),
+        ("0>add 0.1<ok 0.2<tick 0.4<tick 0.6<tick", json!({"tick": ""}), 1),
+        ("0>list 0<row:1 0<row:2 0<row:3", Value::Null, 1),
+        ("0>get 1<total:0 1>add 1<ok 1>get 2<total:1 2>add 2<ok", Value::Null, 4),
         (r#"0>add 0<ok 5<knock 5>{"token":"Kx93hQ7b"} 10<knock 10>{"token":"Kx93hQ7b"}"#, Value::Null, 3),
         ("0>ping 1<pong 1>ping 2<pong 2>ping 3<pong", Value::Null, 3),
         ("0>ping 0<pong 5>ping 5<pong 10>ping 10<pong", Value::Null, 3),
     ] {
-        let message = |word: &str| {
-            let (second, data) = word.split_once(['<', '>']).expect("a direction");
-            let time = 1_896_087_600 + second.parse::<u64>().expect("a second");
-            json!({"type": if word.contains('>') { "send" } else { "receive" }, "data": data, "time": time})
-        };
-        let mut socket = entry(0, "GET wss://shop.example/live\nupgrade: websocket", "101");
-        socket["_webSocketMessages"] = said.split(' ').map(message).collect();
-        let file: Value = toml::from_str(&draft(&[socket])).expect("a table");
-        let steps = file["flow"][0]["step"].as_array().expect("steps");
+        let steps = steps_of_a_socket(said);
         assert_eq!((&steps[0]["heartbeats"], steps.len() - 1), (&heartbeats, bodies), "{said}");
     }
+}
+
+#[test]
+fn a_message_waits_for_the_kind_of_answer_that_was_recorded() {
+    for (said, wanted) in [
+        (r#"0>421["add"] 0<42["saving"] 1<431[{"ok":true}] 1<42["changed"]"#, json!("431[")),
+        (r#"0>42/shop,7["add"] 0<43/shop,7[]"#, json!("43/shop,7[")),
+        (r#"0>{"type":"add"} 0<{"type":"saving"} 1<{"type":"saved","n":1}"#, json!(r#"{"type":"saved""#)),
+        (r#"0>{"do":"add"} 0<{"sum":3} 1<{"tick":1} 4<{"tick":2}"#, json!(r#"{"sum""#)),
+        (r#"0>{"do":"add"} 0<{"made":71} 0<{"news":true} 1>{"open":71}"#, json!(r#"{"made""#)),
+        (r#"0>{"do":"add"} 0<{"sum":3} 9<{"news":true}"#, json!(r#"{"sum""#)),
+        (r#"0>get 0<{"state":"open"}"#, json!(r#"{"state""#)),
+        ("0>add 0<saving 1<saved", json!("saved")),
+        ("0>draw 0<walnut", Value::Null),
+    ] {
+        let step = &steps_of_a_socket(said)[1];
+        assert_eq!((&step["contains"], step["wait"].is_string()), (&wanted, wanted.is_string()), "{said}");
+    }
+}
+
+#[test]
+fn a_secret_in_a_binary_message_is_hidden_if_that_is_a_text() {
+    let mut socket = entry(0, "GET wss://shop.example/live\nupgrade: websocket", "101");
+    let sent = "eyJwYXNzd29yZCI6Imh1bnRlci0yMiJ9";
+    socket["_webSocketMessages"] = json!([{"type": "send", "data": sent, "opcode": 2, "time": 1}]);
+    let text = draft(&[socket]);
+    assert!(text.contains("${env:PASSWORD}") && text.contains("application/octet-stream"), "{text}");
 }
 
 #[test]

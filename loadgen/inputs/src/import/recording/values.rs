@@ -5,7 +5,8 @@ use super::origins::Origins;
 use super::pages::is_token;
 use super::{Exchange, Payload, header, hosts, multipart};
 use crate::has_only_errors;
-use crate::import::draft::{Body, FORM, Part, Purpose, Step};
+use crate::import::answers::Sign;
+use crate::import::draft::{Body, FORM, Message, Part, Purpose, Step};
 use crate::import::nouns::id_of;
 use crate::import::secrets::{Secrets, holds_secret, is_secret};
 use crate::import::text::Text;
@@ -150,7 +151,7 @@ impl Values<'_> {
         let content_type = header(&exchange.headers, "content-type").unwrap_or_default();
         step.body = exchange.body.as_ref().map(|payload| self.body(payload, content_type));
         // Its id may have been drawn.
-        for (_, id) in step.message.iter_mut().flat_map(|it| &mut it.answer) {
+        if let Some(Message { answer: Some(Sign::Id(_, id)), .. }) = &mut step.message {
             *id = self.origins.made_up.get(id.to_string().trim_matches('"')).unwrap_or(id.clone());
         }
         let names = match &step.body {

@@ -4,6 +4,7 @@ use super::replay::Replay;
 use super::{Record, replace};
 use anyhow::Context;
 use seedstorm_console::{eprintln, read_text};
+use seedstorm_load::walk::Recheck;
 use std::collections::BTreeMap;
 use std::path::Path;
 
@@ -21,30 +22,34 @@ impl Record {
     /// variables that have those.
     pub(super) fn try_it<'a>(
         &self,
-        file: &Path,
+        (file, recheck): (&Path, &Recheck),
         draft: &str,
         defaults: &BTreeMap<&String, String>,
         own: &BTreeMap<&'a String, &String>,
     ) -> anyhow::Result<(Replay, Vec<&'a String>)> {
         self.write(file, draft, defaults, &[])?;
         let stand_ins = Vec::from_iter(own.keys().map(|name| defaults[name].as_str()));
-        let first = if own.is_empty() { Replay::of(file, own)? } else { Replay::once(file, &stand_ins)? };
+        let first = if own.is_empty() {
+            Replay::of(file, recheck, own)?
+        } else {
+            Replay::once(file, recheck, &stand_ins)?
+        };
         // The stand-ins are not to blame if the visit was never sent.
-        if first.failed == Some(0) || first.replies.is_empty() || own.is_empty() {
+        if first.is_faithful() || first.replies.is_empty() || own.is_empty() {
             return Ok((first, Vec::new()));
         }
         eprintln!(
             "\nThat was with stand-ins for the secrets that you have sent. Trying again with those themselves."
         );
         let attempt = Attempt { system: None, passed: own.keys().copied().collect(), variables: own };
-        let better = self.try_instead(file, (draft, defaults), &attempt, (&first, &[]))?;
+        let better = self.try_instead((file, recheck), (draft, defaults), &attempt, (&first, &[]))?;
         Ok(better.map_or((first, Vec::new()), |better| (better, attempt.passed)))
     }
 
     /// Gives the replay of an attempt if it is better than the `best` so far. If not, the files are again those of that.
     pub(super) fn try_instead(
         &self,
-        file: &Path,
+        (file, recheck): (&Path, &Recheck),
         (draft, defaults): (&str, &BTreeMap<&String, String>),
         Attempt { system, passed, variables }: &Attempt<'_, '_>,
         (best, passed_before): (&Replay, &[&String]),
@@ -54,7 +59,7 @@ impl Record {
             replace(file, text, None).with_context(|| format!("cannot change {}", file.display()))?;
         }
         self.write(file, draft, defaults, passed)?;
-        let (changed, replay) = (read_text(file)?, Replay::of(file, variables)?);
+        let (changed, replay) = (read_text(file)?, Replay::of(file, recheck, variables)?);
         if replay.is_better_than(best) {
             return Ok(Some(replay));
         }

@@ -97,16 +97,17 @@ impl Record {
             left_out(&draft);
             bail!("{trouble}\nThe visit has all that was recorded until then.");
         }
-        let (mut replay, mut passed) = self.try_it(&file, &draft, &defaults, &own)?;
+        let (mut replay, mut passed) = self.try_it((&file, &recheck), &draft, &defaults, &own)?;
         let (restored, of_the_system) = stand_ins.beside(&read_text(&path)?).restore(&read_text(&file)?);
         // The system may have a hash of the password, for which no stand-in works.
-        if !replay.is_usable && !replay.replies.is_empty() && !own.is_empty() && !of_the_system.is_empty() {
+        let is_refused = !replay.is_usable || !replay.unlike.is_empty();
+        if is_refused && !replay.replies.is_empty() && !own.is_empty() && !of_the_system.is_empty() {
             eprintln!("\nTrying again with the secrets of your Compose file too.");
             let all = BTreeMap::from_iter(own.clone().into_iter().chain(&of_the_system));
             let attempt =
                 Attempt { system: Some(restored), passed: own.keys().copied().collect(), variables: &all };
             if let Some(better) =
-                self.try_instead(&file, (&draft, &defaults), &attempt, (&replay, &passed))?
+                self.try_instead((&file, &recheck), (&draft, &defaults), &attempt, (&replay, &passed))?
             {
                 (replay, passed) = (better, attempt.passed);
                 own = all;
@@ -119,10 +120,10 @@ impl Record {
             );
             let linked = stand_ins.hide(&capture.visit(&links)?.text);
             let second = match passed.is_empty() {
-                true => self.try_it(&file, &linked, &defaults, &own)?,
+                true => self.try_it((&file, &recheck), &linked, &defaults, &own)?,
                 false => {
                     self.write(&file, &linked, &defaults, &passed)?;
-                    (Replay::of(&file, &own)?, passed.clone())
+                    (Replay::of(&file, &recheck, &own)?, passed.clone())
                 }
             };
             if !replay.is_better_than(&second.0) {
@@ -134,7 +135,7 @@ impl Record {
         if !passed.is_empty() {
             secrets::keep(&secrets_file, &own)?;
         }
-        self.conclude(&file, &replay, &recheck.unlike(&replay.replies))
+        self.conclude(&file, &replay)
     }
 
     /// Before the system of the `file` is started, whether its visit and the secrets of that can be written.
@@ -156,8 +157,7 @@ impl Record {
         Ok(())
     }
 
-    /// `unlike` are the steps that are answered in another way.
-    fn conclude(&self, file: &Path, replay: &Replay, unlike: &[usize]) -> anyhow::Result<u8> {
+    fn conclude(&self, file: &Path, replay: &Replay) -> anyhow::Result<u8> {
         let named = if file == Path::new(FILE_NAME) {
             String::new()
         } else {
@@ -180,7 +180,7 @@ impl Record {
             return Ok(2);
         }
         println!();
-        for name in unlike.iter().filter_map(|step| replay.names.get(*step)) {
+        for name in replay.unlike.iter().filter_map(|step| replay.names.get(*step)) {
             println!(
                 "`{name}` gets another kind of reply than it did in the visit, so it may have been refused."
             );
@@ -192,8 +192,7 @@ impl Record {
                 visit.display()
             );
         }
-        let steps =
-            if unlike.is_empty() && replay.failed == Some(0) { "Every step" } else { "Every other step" };
+        let steps = if replay.is_faithful() { "Every step" } else { "Every other step" };
         println!("{steps} repeats.\nnext: seedstorm test{named} --for 10m");
         Ok(0)
     }

@@ -1,37 +1,50 @@
 //! The suite or the script that makes a visit, and all that it starts.
 
 use anyhow::Context;
-use rustix::process::{Pid, Signal, kill_process};
+use rustix::process::{Pid, Signal, getpid, kill_process, set_child_subreaper};
 use std::ffi::OsString;
 use std::process::{Child, Command};
 use std::time::Duration;
-use std::{fs, process, thread};
+use std::{fs, thread};
 
-/// Its descendants inherit this variable, with the id of this process. A process group would take the terminal from them.
-const MARK: &str = "SEEDSTORM_VISIT";
 const GLANCE: Duration = Duration::from_millis(50);
 /// So many are the time in which a program may end by itself.
 const LAST_GLANCES: usize = 100;
 
 /// The system is served on this `port`.
 pub(super) fn start(command: &[OsString], port: u16) -> anyhow::Result<Child> {
+    // Its orphans become children of this process. A process group would take the terminal from them.
+    set_child_subreaper(Some(getpid())).context("cannot watch over the command's processes")?;
     Command::new(&command[0])
         .args(&command[1..])
         .env("SEEDSTORM_URL", format!("http://localhost:{port}"))
-        .env(MARK, process::id().to_string())
         .spawn()
         .with_context(|| format!("cannot run {}", command[0].display()))
 }
 
-/// Those that still run, whether or not their parents do.
+/// Those of this process that still run, apart from its own helpers.
 fn descendants() -> Vec<Pid> {
-    let mark = format!("{MARK}={}", process::id());
-    let marked = |entry: fs::DirEntry| {
-        let id = Pid::from_raw(entry.file_name().to_str()?.parse().ok()?)?;
-        let environment = fs::read(entry.path().join("environ")).ok()?;
-        environment.split(|byte| *byte == 0).any(|variable| variable == mark.as_bytes()).then_some(id)
+    let own = fs::read_link("/proc/self/exe").ok();
+    let with_its_parent = |entry: fs::DirEntry| {
+        let (status, program) = (
+            fs::read_to_string(entry.path().join("status")).ok()?,
+            fs::read_link(entry.path().join("exe")).ok()?,
+        );
+        let parent =
+            Pid::from_raw(status.lines().find_map(|line| line.strip_prefix("PPid:"))?.trim().parse().ok()?)?;
+        let is_a_helper = parent == getpid() && Some(program) == own;
+        Pid::from_raw(entry.file_name().to_str()?.parse().ok()?)
+            .filter(|_| !is_a_helper)
+            .map(|id| (id, parent))
     };
-    fs::read_dir("/proc").into_iter().flatten().flatten().filter_map(marked).collect()
+    let all =
+        Vec::from_iter(fs::read_dir("/proc").into_iter().flatten().flatten().filter_map(with_its_parent));
+    let (mut found, mut parents) = (Vec::new(), vec![getpid()]);
+    while !parents.is_empty() {
+        parents = all.iter().filter(|(_, parent)| parents.contains(parent)).map(|(id, _)| *id).collect();
+        found.extend(&parents);
+    }
+    found
 }
 
 /// Asks the processes that `run` to end, and kills those that do not.

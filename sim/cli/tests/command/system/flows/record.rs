@@ -145,7 +145,9 @@ fn a_progress_page_that_redirects_in_the_replay_since_its_job_is_done_needs_no_e
 fn what_a_script_has_started_ends_with_it() {
     let sandbox = board("", "");
     let child = "trap 'touch ended; exit' TERM; touch began; while :; do sleep 0.1; done";
-    let script = format!("({child}) >/dev/null 2>&1 & until [ -e began ]; do sleep 0.1; done; {LOGIN}");
+    let script = format!(
+        "env -i /bin/sh -c \"{child}\" >/dev/null 2>&1 & until [ -e began ]; do sleep 0.1; done; {LOGIN}"
+    );
     let screen = sandbox.record(&script, 0);
     assert!(sandbox.path("ended").exists(), "{screen}");
 }
