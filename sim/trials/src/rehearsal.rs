@@ -155,6 +155,9 @@ pub(crate) struct Schedules {
     /// Some name that data after no leap, but within a minute that passes by itself.
     #[serde(default)]
     pub(crate) need_real_time: bool,
+    /// The system calls of all machines when an hour has passed.
+    #[serde(default)]
+    pub(crate) cost_of_a_turn: u64,
     /// A program has ended while that time passed.
     #[serde(default)]
     pub(crate) is_unknown: bool,

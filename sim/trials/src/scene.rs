@@ -248,6 +248,8 @@ pub struct Scene {
     pub(crate) listed: Vec<(usize, String)>,
     /// If this is not empty, no other reads are sent at the end.
     pub(crate) only_reads: Vec<usize>,
+    /// An hour passes before the reads, so that caches have expired.
+    pub(crate) reads_late: bool,
     /// The reads that are repeated at the end, to see in what they vary by themselves.
     pub(crate) rereads: Vec<usize>,
 }

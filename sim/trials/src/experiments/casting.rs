@@ -131,8 +131,12 @@ pub(super) fn cast(all: &mut Rehearsal, answers: &[(Answer, Walk)]) {
             () => by_its_changes(all, profile, answer),
         };
         // What every page changes may still be data, such as a count of views. One trial of it tells.
-        let keeps_rows =
-            profile.changes.iter().any(|it| all.bookkeeping.contains(it) && !matches!(it.0, Asset::File(..)));
+        let keeps_rows = profile.changes.iter().any(|it| match it.0 {
+            Asset::File(..) => {
+                profile.is_safe && !all.has_stores() && all.data_changes(profile).any(|own| own == it)
+            }
+            _ => all.bookkeeping.contains(it),
+        });
         if effect == Effect::None && keeps_rows && !std::mem::replace(&mut is_bookkeeping_tried, true) {
             (effect, shows) = (Effect::Unknown, true);
         }
@@ -181,11 +185,20 @@ fn writes_only_what_pages_do(all: &Rehearsal, page: &StepProfile) -> bool {
         && stored.any(|(asset, _)| matches!(asset, Asset::Table(..)))
 }
 
+/// Such a file may hold all the data, and a count of views beside it.
+fn is_changed_by_most_pages(all: &Rehearsal, change: &(Asset, Touch)) -> bool {
+    let pages = Vec::from_iter(all.profiles.iter().filter(|it| it.is_safe && !it.redirects()));
+    let count = pages.iter().filter(|page| page.changes.contains(change)).count();
+    !all.has_stores() && matches!(change.0, Asset::File(..)) && 2 * count > pages.len().max(2)
+}
+
 fn by_its_changes(all: &Rehearsal, profile: &StepProfile, answer: &Answer) -> (Effect, bool) {
     let changes = BTreeSet::from_iter(all.data_changes(profile));
     if profile.is_safe {
         let otherwise = if profile.may_work_late { Effect::Unknown } else { Effect::None };
-        let is_incidental = !profile.redirects() && writes_only_what_pages_do(all, profile);
+        let is_incidental = !profile.redirects()
+            && (writes_only_what_pages_do(all, profile)
+                || changes.iter().all(|it| is_changed_by_most_pages(all, it)));
         return (if changes.is_empty() || is_incidental { otherwise } else { Effect::Writes }, true);
     }
     let own = Vec::from_iter(profile.own.iter().filter(|it| all.is_foreground(it)));

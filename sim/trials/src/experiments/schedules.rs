@@ -25,7 +25,9 @@ pub(super) async fn find(lab: &impl Lab, all: &Rehearsal) -> Schedules {
     };
     let listen = async {
         lab.with_trace(|trace| trace.take());
-        let (hourly, daily) = (heard_after(AN_HOUR).await, heard_after(A_DAY).await);
+        let calls_before = lab.calls();
+        let hourly = heard_after(AN_HOUR).await;
+        let (cost_of_a_turn, daily) = (lab.calls() - calls_before, heard_after(A_DAY).await);
         // A program that counts its sleeps also polls.
         sleep(if all.background.is_empty() { Duration::ZERO } else { A_MINUTE }).await;
         let counted = lab.with_trace(|trace| trace.take());
@@ -47,6 +49,7 @@ pub(super) async fn find(lab: &impl Lab, all: &Rehearsal) -> Schedules {
             need_real_time: named.difference(&leapt).any(|it| data.contains(bare(it))),
             echoing: echoing(heard().filter(|it| all.is_foreground(it) && names_data(it))),
             machines: heard().filter(|event| event.act == Act::Send).map(|event| event.actor).collect(),
+            cost_of_a_turn,
             is_unknown: false,
             named,
         }

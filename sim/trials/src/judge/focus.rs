@@ -46,7 +46,8 @@ impl<'a> Judge<'a> {
             Schedulers::AfterFaults => !scene.is_a_reference(),
             Schedulers::Everywhere => true,
         };
-        Scene { only_reads, runs_schedulers, ..scene.clone() }
+        let reads_late = has_reads && (scene.reads_late || self.memory.reads_late);
+        Scene { only_reads, reads_late, runs_schedulers, ..scene.clone() }
     }
 
     /// The system calls that a scene which was `seen` would save if it sent only the `kept` reads.

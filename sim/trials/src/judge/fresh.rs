@@ -13,7 +13,21 @@ use std::collections::BTreeSet;
 /// Each costs a run.
 const MOST_TRIES: usize = 5;
 /// Headers of HTTP itself, whose values no client makes up for a request.
-const STANDARD: [&str; 7] = ["accept", "authorization", "content-", "if-", "origin", "referer", "user-agent"];
+const STANDARD: [&str; 13] = [
+    "accept",
+    "authorization",
+    "cache-control",
+    "content-",
+    "dnt",
+    "if-",
+    "origin",
+    "pragma",
+    "priority",
+    "referer",
+    "sec-",
+    "upgrade-",
+    "user-agent",
+];
 
 /// Whether a value comes from an earlier reply. A word that follows an escape such as `%2F` begins with its digits.
 fn is_linked(answer: &Answer, value: &str) -> bool {
@@ -28,7 +42,8 @@ fn is_a_boundary(answer: &Answer, word: &str) -> bool {
     types.any(|(_, value)| value.contains("boundary=") && value.contains(word.trim_matches('-')))
 }
 
-/// The likeliest first: all values that look drawn, each of those, other headers, and the texts in the body.
+/// The likeliest first: all values that look drawn, each of those, other headers, and the texts in the body. Unless
+/// it `wants_all`, it has two: the values that look drawn, and the other headers.
 fn candidates(answer: &Answer, wants_all: bool) -> Vec<Replacements> {
     let [path, body] = &answer.sent;
     let is_own = |value: &str| !is_linked(answer, value);
@@ -41,9 +56,6 @@ fn candidates(answer: &Answer, wants_all: bool) -> Vec<Replacements> {
     let drawn =
         BTreeSet::from_iter(words.filter(|it| is_random(it) && is_own(it) && !is_a_boundary(answer, it)));
     let drawn = Vec::from_iter(drawn.into_iter().map(|it| (it.to_owned(), another(it))));
-    if !wants_all {
-        return Vec::from_iter((!drawn.is_empty()).then_some(drawn));
-    }
     let mut others =
         Vec::from_iter(headers.iter().map(|(name, value)| (format!("{name}: "), value.clone(), "\r")));
     others
@@ -51,6 +63,9 @@ fn candidates(answer: &Answer, wants_all: bool) -> Vec<Replacements> {
     let others = others.into_iter().map(|(before, value, after)| {
         (format!("{before}{value}{after}"), format!("{before}{}{after}", another(&value)))
     });
+    if !wants_all {
+        return [drawn, others.collect()].into_iter().filter(|values| !values.is_empty()).collect();
+    }
     let is_typed =
         |it: &Field| it.is_a_text() && is_own(&it.value) && drawn.iter().all(|own| own.0 != it.value);
     // The parts of a form with files are no fields.
@@ -92,11 +107,12 @@ impl Judge<'_> {
         Ok(None)
     }
 
-    /// Whether a request adds a row, and is answered in the same way when it is sent again in vain. An edit adds none, and a
-    /// duplicate is refused. For any other request, the sweep tries only the values that look drawn.
+    /// Whether a request adds a row, and still succeeds when it is sent again in vain. An edit adds none, and a duplicate is
+    /// refused. The sweep tries the texts in the body of no other request.
     fn may_have_a_key(&self, request: &Request) -> Asked<bool> {
         let answers = &self.reference(&[request.clone(), request.clone()], self.memory.depth)?.get().answers;
-        Ok(answers[1].is_like(&answers[0])
+        Ok(answers[1].is_success
+            && answers[1].location == answers[0].location
             && self.effect_of(None, request)?.iter().any(|change| change.wanted.is_none()))
     }
 }

@@ -2,9 +2,9 @@
 //! with other randomness, and again a day later. They are then compared in every digit. A time that each request
 //! extends is data too, although it may count from the present.
 
-use super::{Asked, Judge};
+use super::{Asked, Judge, Seen};
 use crate::scene::{Depth, Request, Scene, Variation};
-use crate::state::{Deadline, Location, Masks, Nominee, Shape, Source};
+use crate::state::{Deadline, Location, Masks, Nominee, Shape, Source, precision_s};
 use std::collections::BTreeSet;
 use std::slice;
 
@@ -74,6 +74,8 @@ impl Judge<'_> {
         Ok(found)
     }
 
+    /// Whether a second request adds as much to a time as the first has, or as a third does. It would not if a part of the
+    /// time were random.
     fn is_extended(
         &self,
         masks: &Masks,
@@ -88,7 +90,18 @@ impl Judge<'_> {
             .filter(|rival| rival.step == request.step && !rival.replacements.is_empty());
         let both = [request.clone(), fresh.unwrap_or(request).clone()];
         let (once, twice) = (self.reference(&both[..1], depth)?, self.reference(&both, depth)?);
-        Ok(masks.is_extended(deadline, [&once.state, &twice.state], twice.skew_s(&once)))
+        let time_s = |run: Seen<'_>| masks.new_time_s(deadline, &run.state);
+        let (Some(once_s), Some(twice_s)) = (time_s(once), time_s(twice)) else { return Ok(false) };
+        let (added_s, slack_s) = (twice_s - once_s, twice.skew_s(&once) + precision_s(once_s));
+        let adds_as_much = |from_s: f64, to_s: f64| (to_s - from_s - added_s).abs() <= slack_s;
+        if added_s <= slack_s {
+            return Ok(false);
+        } else if masks.starts_s(deadline).any(|start_s| adds_as_much(start_s, once_s)) {
+            return Ok(true);
+        }
+        // The first may have begun after a time of grace, or at a round time.
+        let thrice = self.reference(&[&both[..], &[both[1].copy(1)]].concat(), depth)?;
+        Ok(time_s(thrice).is_some_and(|thrice_s| adds_as_much(twice_s, thrice_s)))
     }
 
     fn exact(

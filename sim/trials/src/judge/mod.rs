@@ -11,6 +11,7 @@
 //! | `lookalikes` | the values that look like times or tokens, and are data |
 //! | `divergence` | the sweep's one question: whether the stores differ |
 //! | `focus` | the few reads that show a damage, so that its experiments need not send the others |
+//! | `hidden` | other ways to read, for damage that the usual one does not show |
 //! | `replies`, `listings` | whether a request was acknowledged, and the ids that a failed one has left |
 //! | `acceptances` | two racing requests that both succeed, where only one should |
 //! | `fresh`, `batches` | a second request with values of its own, and a request that is several |
@@ -31,6 +32,7 @@ mod draws;
 mod focus;
 mod fresh;
 mod grounds;
+mod hidden;
 mod jobs;
 mod leftovers;
 mod leniency;
@@ -104,6 +106,8 @@ pub(crate) struct Memory {
     only_reads: Vec<usize>,
     /// See [`crate::state::Masks::are_replies_ordered`].
     are_replies_ordered: bool,
+    /// See [`Scene::reads_late`].
+    reads_late: bool,
     schedulers: Schedulers,
     /// How many the trial has.
     pub(crate) points: usize,
@@ -299,19 +303,11 @@ impl<'a> Judge<'a> {
             return Ok(Some(failure));
         }
         let alarm = question(self)?;
-        // A query without `ORDER BY` may give its rows in any order, so that alone is no damage. It shows some if stored
-        // values differ too, such as positions. Two requests that differ may rightly come in either order in each list.
-        let is_hidden = alarm.as_ref().is_some_and(|alarm| alarm.flaw == Flaw::OnlyStored);
-        let are_alike = scene.requests.iter().all(|request| {
-            request.step == self.setting.step && request.replacements.is_empty() && !request.is_second
-        });
-        let is_in_data =
-            |change: &Change| change.is_in_values() && !self.setting.is_incidental(&change.location);
-        if is_hidden && are_alike && first.changes.iter().any(is_in_data) {
-            let mut judge = self.colleague();
-            judge.memory.are_replies_ordered = true;
-            if let Some(shown) = question(&mut judge)?.filter(|alarm| alarm.flaw != Flaw::OnlyStored) {
-                return Ok(Some(shown));
+        if alarm.as_ref().is_some_and(|alarm| alarm.flaw == Flaw::OnlyStored) {
+            for mut judge in self.second_opinions(&scene, first)? {
+                if let Some(shown) = question(&mut judge)?.filter(|alarm| alarm.flaw != Flaw::OnlyStored) {
+                    return Ok(Some(Alarm { scene: judge.in_focus(&shown.scene), ..shown }));
+                }
             }
         }
         Ok(alarm)

@@ -27,6 +27,7 @@ struct MaskKey {
     /// As [`super::Memory`] has them. `None` if no reads were sent.
     only_reads: Option<Vec<usize>>,
     are_replies_ordered: bool,
+    reads_late: bool,
     sent: String,
     sources: Vec<MaskSource>,
 }
@@ -121,6 +122,7 @@ impl<'a> Judge<'a> {
         MaskKey {
             only_reads: has_reads.then(|| self.memory.only_reads.clone()),
             are_replies_ordered: has_reads && self.memory.are_replies_ordered,
+            reads_late: has_reads && self.memory.reads_late,
             sent: self.memory.sent.clone(),
             sources: self.memory.mask_sources[usize::from(has_reads)].clone(),
         }
@@ -134,7 +136,7 @@ impl<'a> Judge<'a> {
         if let Some(known) = self.observations.masks.borrow().get(&mask_key) {
             return Ok(known.clone());
         }
-        let MaskKey { only_reads: reads, are_replies_ordered, sent, sources: mask_sources } = &mask_key;
+        let MaskKey { only_reads: reads, are_replies_ordered, sent, sources: mask_sources, .. } = &mask_key;
         let before =
             if reads.is_some() { &self.reference(&[], Depth::Shown)?.1.state } else { &self.setting.before };
         let (seen, earlier) = (|place: &usize| &self.observations.all[*place].1, mask_sources.split_last());
@@ -145,7 +147,11 @@ impl<'a> Judge<'a> {
             None => Masks::new(before, self.setting.now_ms),
         };
         match mask_sources.last() {
-            Some(MaskSource::Equal([one, other])) => masks.learn([&seen(one).state, &seen(other).state]),
+            Some(MaskSource::Equal([one, other])) => {
+                let states = [&seen(one).state, &seen(other).state];
+                masks.learn(states);
+                masks.check_the_deadlines(states, seen(one).skew_s(seen(other)));
+            }
             Some(MaskSource::Timing([one, other])) => {
                 let states = [&seen(one).state, &seen(other).state];
                 masks.learn_durations(states);

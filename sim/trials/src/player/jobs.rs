@@ -22,6 +22,10 @@ const HOP: Duration = Duration::from_secs(10);
 const HOPS: usize = 11;
 /// Pulp looks for them each hundredth time. Only a job that seems lost gets so many hops.
 const MANY_HOPS: usize = 110;
+/// So many hours are at least [`A_DAY`].
+const HOURS: usize = 25;
+/// In system calls. Such a turn of the schedulers starts a large program.
+const DEAR_TURN: u64 = 5000;
 /// A stall lasts for so many leaps.
 const STALL: usize = 2;
 /// If nothing new is heard so long after a leap, nothing was due.
@@ -188,16 +192,21 @@ impl<L: Lab> Player<'_, L> {
         }
     }
 
-    /// If the step has jobs, the day passes hour by hour, since a janitor may count its turns before it gives one up.
+    /// If the step has jobs, janitors then get their time. One may count its turns, so the day passes hour by hour if those
+    /// are cheap.
     pub(super) async fn let_a_day_pass(&self) -> Result<(), L::Halt> {
         self.pause_schedulers(false);
-        if !self.setting.waits_for_jobs && !self.rehearsal.has_jobs(self.step) {
+        let has_jobs = self.setting.waits_for_jobs || self.rehearsal.has_jobs(self.step);
+        let is_hourly = has_jobs && self.rehearsal.schedules.cost_of_a_turn < DEAR_TURN;
+        if !is_hourly {
             leap(self.lab, A_DAY);
-            return Ok(());
         }
-        let hours = std::iter::repeat_n(AN_HOUR, A_DAY.as_secs().div_ceil(AN_HOUR.as_secs()) as usize);
-        let leaps = hours.chain(self.leaps()).chain([HOP; MANY_HOPS]).collect();
-        self.await_jobs(&Scene::default(), leaps, &mut Observation::default()).await
+        if has_jobs {
+            let hours = [AN_HOUR; HOURS].into_iter().filter(|_| is_hourly);
+            let leaps = hours.chain(self.leaps()).chain([HOP; MANY_HOPS]).collect();
+            self.await_jobs(&Scene::default(), leaps, &mut Observation::default()).await?;
+        }
+        Ok(())
     }
 
     /// After the injection point has been caught.

@@ -186,6 +186,10 @@ impl<'a, L: Lab> Player<'a, L> {
         });
         // Reads may write, so they come last.
         seen.state = self.stored().await;
+        if scene.reads_late {
+            leap(lab, AN_HOUR);
+            self.settle(Depth::Stored).await;
+        }
         if scene.depth > Depth::Stored {
             self.read_as_each_user(scene, (walk, walks), has_restarted, &mut seen).await;
         }

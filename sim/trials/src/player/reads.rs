@@ -14,6 +14,8 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
 pub(crate) const MOST_READS: usize = 40;
+/// The column for the messages on a WebSocket that have come before the answer.
+const EARLIER: &str = "(earlier)";
 /// For one round of one user.
 const MOST_LOGINS: usize = 3;
 /// A longer reply is not looked at for a refusal, unless its status says so.
@@ -31,7 +33,11 @@ struct Reading {
 fn add(state: &mut State, read: Table, reply: &Reply) {
     // Errors have traces and ids of their own.
     let body = reply.status.is_some_and(|status| status < 300).then(|| of_body(&reply.body));
-    state.add(read, [json!({ STATUS: reply.status, "": body }).to_string()]);
+    let mut row = json!({ STATUS: reply.status, "": body });
+    if !reply.earlier.is_empty() {
+        row[EARLIER] = reply.earlier.iter().map(|message| of_body(message)).collect();
+    }
+    state.add(read, [row.to_string()]);
 }
 
 impl<L: Lab> Player<'_, L> {

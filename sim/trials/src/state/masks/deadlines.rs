@@ -11,7 +11,7 @@ const MINUTE_S: f64 = 60.0;
 /// A column of times that requests extend.
 pub(crate) type Deadline = (Location, String);
 
-fn precision_s(time_s: f64) -> f64 {
+pub(crate) fn precision_s(time_s: f64) -> f64 {
     if time_s % MINUTE_S == 0.0 { MINUTE_S } else { 1.0 }
 }
 
@@ -27,18 +27,25 @@ impl Masks {
         times
     }
 
-    /// From the states after one request and after two, whose clocks differ by `skew_s` at most. The second has to add what
-    /// the first has added to the present or to an old time, which it would not if a part of the time were random.
-    pub(crate) fn is_extended(&self, deadline: &Deadline, states: [&State; 2], skew_s: f64) -> bool {
-        let (location, column) = deadline;
+    /// The latest time that a state has in a column, and did not have before the step.
+    pub(crate) fn new_time_s(&self, deadline @ (location, column): &Deadline, state: &State) -> Option<f64> {
         let is_new = |(_, value): &(f64, String)| self.is_new(location, &(column.clone(), value.clone()));
-        let latest = states.map(|state| self.times(state, deadline).into_iter().rfind(is_new));
-        let [Some((once_s, _)), Some((twice_s, _))] = latest else { return false };
-        let (added_s, slack_s) = (twice_s - once_s, skew_s + precision_s(once_s));
-        let old = self.old.get(location).into_iter().flatten().filter(|(own, _)| own == column);
-        let mut starts =
-            old.filter_map(|(_, value)| as_a_time(value.trim_matches('"'), self.now_s)).chain([self.now_s]);
-        added_s > slack_s && starts.any(|start_s| (once_s - start_s - added_s).abs() <= slack_s)
+        self.times(state, deadline).into_iter().rfind(is_new).map(|(time_s, _)| time_s)
+    }
+
+    /// The present, and the times in a column before the step.
+    pub(crate) fn starts_s(&self, (location, column): &Deadline) -> impl Iterator<Item = f64> {
+        let old = self.old.get(location).into_iter().flatten().filter(move |(own, _)| own == column);
+        old.filter_map(|(_, value)| as_a_time(value.trim_matches('"'), self.now_s)).chain([self.now_s])
+    }
+
+    /// From two equal runs, whose clocks differ by `skew_s` at most. A time on which they disagree has a random part.
+    pub(crate) fn check_the_deadlines(&mut self, states: [&State; 2], skew_s: f64) {
+        let mut wrong = Vec::new();
+        self.add_wrong_deadlines(&mut wrong, states, skew_s);
+        self.deadlines.retain(|(location, column)| {
+            wrong.iter().all(|change| change.location != *location || !change.columns().contains(column))
+        });
     }
 
     /// Adds a change for each of the [`Masks::deadlines`] that differs by more than the clocks do, and has none yet.

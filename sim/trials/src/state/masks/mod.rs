@@ -9,7 +9,7 @@ use super::rows::{Row, flatten};
 use super::shapes::{Shape, is_a_date, is_a_token, shape_of, steady};
 use super::{Location, Source, State, Table, counters};
 use crate::rehearsal::Touch;
-pub(crate) use deadlines::Deadline;
+pub(crate) use deadlines::{Deadline, precision_s};
 use order::ORDER;
 use seedstorm_protocols::exact_json;
 use seedstorm_protocols::pattern::MASK;

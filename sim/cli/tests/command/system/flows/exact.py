@@ -33,6 +33,7 @@ UPDATES = {
     "queue": lambda old: json.dumps([*(queue := json.loads(old or '["a", "b", "c"]'))[1:], queue[0]]),
     "cart": lambda old: base64.b64encode(base64.b64decode(old or "") + b"Lamp, 12 Euro; Desk").decode(),
     "meter": lambda old: max(old or 0, int(time.time())) + 300,
+    "graced": lambda old: max(old or 0, int(time.time()) + 300) + 600,
     "capped": lambda old: min(max(old or 0, time.time()) + 600, time.time() + 1500),
     "rented": lambda old: (max(datetime.fromisoformat(old or "2000-01-01"), datetime.now()) + RENT).isoformat(" "),
     # These are noise, whoever writes last.
@@ -97,6 +98,7 @@ def post(db, name, argument):
     elif name == "copy":
         memory["votes"] += 1
         put(db, "votes", memory["votes"])
+        add(db, "audit", memory["worker"])
     elif name == "sign":
         add(db, "signature", memory["worker"])
     elif name == "align":
@@ -149,6 +151,10 @@ def get(db, name, argument):
         return json.loads(value_of(db, "queue") or "[]")
     elif name in ("cell", "fresh"):
         return {"value": value_of(db, argument)}
+    elif name == "cached":
+        if memory.get("until", 0) < time.time():
+            memory.update(until=time.time() + 60, cached=value_of(db, argument))
+        return {"value": memory["cached"]}
     elif name == "signatures":
         return [{"by": row[0]} for row in db.execute("SELECT value FROM item")]
     elif name == "ticket":
@@ -197,7 +203,12 @@ class Handler(BaseHTTPRequestHandler):
         with connect() as db:
             if IS_FIXED:
                 db.execute("BEGIN IMMEDIATE")
+            key = self.headers["x-once"]
+            if key and has(db, key):
+                return self.answer(int(key[-3:]), {})
             reply = post(db, *self.route())
+            if key:
+                add(db, key)
             db.commit()
         self.answer(*reply)
 

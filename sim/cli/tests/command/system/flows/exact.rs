@@ -40,7 +40,7 @@ fn assert_only_the_bug_fails(technique: &str, steps: &[&str], words: &str) {
 
 #[test]
 fn a_lost_update_fails_although_its_value_looks_like_a_time_or_a_token() {
-    for name in ["cents", "wei", "parked", "cart", "meter", "capped", "rented"] {
+    for name in ["cents", "wei", "parked", "cart", "meter", "graced", "capped", "rented"] {
         let steps = [format!("POST /update/{name}"), format!("GET /cell/{name}")];
         assert_only_the_bug_fails("races", &steps.each_ref().map(String::as_str), "cell.value");
     }
@@ -164,4 +164,37 @@ fn a_page_is_read_in_each_way_that_has_given_another_reply() {
         application("races", "broken", &["POST /update/votes", "GET /fresh/votes", "GET /fresh/votes"]);
     sandbox.write("visit.toml", sandbox.read("visit.toml") + "headers.cache-control = 'no-cache'\n");
     assert!(sandbox.test(&file, 2, 1).contains("at 41"));
+}
+
+#[test]
+fn a_read_shows_damage_when_its_cache_has_expired() {
+    assert_only_the_bug_fails(
+        "races",
+        &["GET /cached/votes", "POST /update/votes", "GET /cached/votes"],
+        "at 41",
+    );
+}
+
+#[test]
+fn the_sweep_of_a_long_visit_races_with_another_key_however_a_repetition_is_answered() {
+    for status in [200, 202, 409] {
+        let others = ["/tags", "/gifts", "/codes", "/sign", "/align/1", "/archive", "/copy"]
+            .map(|path| format!("POST {path}"));
+        let steps = Vec::from_iter(
+            others.iter().map(String::as_str).chain(["POST /update/meter", "GET /cell/meter"]),
+        );
+        let (sandbox, file) = application("races", "broken", &steps);
+        let with_a_key = format!("path = '/update/meter'\nheaders.x-once = 'pay-{status}'");
+        sandbox
+            .write("visit.toml", sandbox.read("visit.toml").replace("path = '/update/meter'", &with_a_key));
+        sandbox.write(
+            "seedstorm.toml",
+            file.replace(
+                "faults.kinds = ['races']",
+                "faults.without = ['interruptions', 'durability', 'pools', 'lifetimes']",
+            ),
+        );
+        let screen = sandbox.sweep("test --jobs 1", 1);
+        assert!(screen.contains("Two `POST /update/meter` at once"), "{status}: {screen}");
+    }
 }
