@@ -22,8 +22,8 @@ BUGS = {
     "half done": {"atomicity"},
     "key stored first": {"atomicity"},
     "sent again": {"atomicity"},
-    # Its late write is a job, which is lost too if it is held until its connection times out.
-    "acknowledged early": {"lost-write", "atomicity"},
+    # Its late write is a job, which is lost too if it is killed, or held until it or its rival times out.
+    "acknowledged early": {"lost-write", "atomicity", "serializability"},
 }
 NAMED = """accounts settings entries notes clicks sessions audit id label balance colour made account quota amount took
     text click ticket word tip cache log file function counter log_in create add note overview history error door

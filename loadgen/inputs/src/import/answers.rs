@@ -1,5 +1,6 @@
 //! Which message of a server is the answer to one of its client, and how a replay knows that again among others.
 
+use super::draft::Sign;
 use super::recording::is_token;
 use super::websocket::{data, is_sent, time_ms};
 use regex::Regex;
@@ -25,15 +26,6 @@ static HEAD: LazyLock<Regex> = LazyLock::new(|| {
     ))
     .expect("a valid pattern")
 });
-
-/// How an answer is told from other messages.
-#[derive(Clone, Debug)]
-pub(super) enum Sign<Text = String> {
-    /// It has this value at this pointer.
-    Id(String, Text),
-    /// It has this text.
-    Words(Text),
-}
 
 /// The messages of one socket, without its heartbeats.
 pub(super) struct Dialogue<'a> {
@@ -97,7 +89,7 @@ impl<'a> Dialogue<'a> {
         let own = parts.iter().copied().rfind(gives_a_value).unwrap_or(last);
         // A plain word may be data, so it is asked for only where other messages have come before it.
         let is_telling = |kind: &&str| kind.contains('"') || !std::ptr::eq(own, replies[0]);
-        Some((own, self.kind(own).filter(is_telling).map(|kind| Sign::Words(kind.to_owned()))))
+        Some((own, self.kind(own).filter(is_telling).map(|kind| Sign::Words(kind.into()))))
     }
 }
 
@@ -114,12 +106,12 @@ fn with_its_number<'a>(sent: &str, later: &[&'a Value]) -> Option<(&'a Value, Si
     let mut received = later.iter().copied().take(MOST_AHEAD).filter(|message| !is_sent(message));
     if let Some(asked) = ASKS.captures(sent) {
         let head = format!("43{}", &asked[1]);
-        return Some((received.find(|message| data(message).starts_with(&head))?, Sign::Words(head)));
+        return Some((received.find(|message| data(message).starts_with(&head))?, Sign::Words(head.into())));
     }
     let json = |text: &str| serde_json::from_str::<Value>(text).unwrap_or_default();
     let request = json(sent);
     let (pointer, id) =
         IDS.into_iter().find_map(|at| Some((at, request.pointer(at).filter(|id| !id.is_null())?)))?;
     let own = received.find(|message| json(data(message)).pointer(pointer) == Some(id))?;
-    Some((own, Sign::Id(pointer.to_owned(), id.to_string())))
+    Some((own, Sign::Id(pointer.to_owned(), id.to_string().into())))
 }

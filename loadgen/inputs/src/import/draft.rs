@@ -1,6 +1,5 @@
 //! The requests of a draft, and the TOML that they are written as.
 
-use super::answers::Sign;
 use super::headers::Orders;
 use super::text::Text;
 use chrono::{DateTime, Datelike};
@@ -110,7 +109,16 @@ pub(super) struct Message {
     /// Of that first one: each heartbeat of the server, with its reply.
     pub(super) heartbeats: BTreeMap<String, String>,
     pub(super) closes: bool,
-    pub(super) answer: Option<Sign<Text>>,
+    pub(super) answer: Option<Sign>,
+}
+
+/// How the answer to a message is told from other messages.
+#[derive(Clone, Debug)]
+pub(super) enum Sign {
+    /// It has this value at this pointer.
+    Id(String, Text),
+    /// It has this text.
+    Words(Text),
 }
 
 #[derive(Debug)]

@@ -1,6 +1,6 @@
 //! A WebSocket as requests: one that opens it, one for each message of its client with the answer, and one that closes it.
 
-use super::answers::{Dialogue, Sign};
+use super::answers::Dialogue;
 use super::draft::Message;
 use super::har::{headers, number, start_ms, text};
 use super::headers::{is_of_a_connection, omission};
@@ -58,11 +58,7 @@ pub(super) fn messages(entry: &Value, socket: usize, actions_ms: &BTreeSet<i64>)
     for (place, sent) in all.iter().enumerate().filter(|(_, message)| is_sent(message)) {
         let until_ms = actions_ms.range(time_ms(sent) + 1..).next().copied().unwrap_or(i64::MAX);
         let (answer, sign) = dialogue.answer(place, until_ms).unzip();
-        let sign = sign.flatten().map(|sign| match sign {
-            Sign::Id(pointer, id) => Sign::Id(pointer, id.into()),
-            Sign::Words(words) => Sign::Words(words.into()),
-        });
-        let mut exchange = new(time_ms(sent), answer, Message { answer: sign, ..message() })?;
+        let mut exchange = new(time_ms(sent), answer, Message { answer: sign.flatten(), ..message() })?;
         let bytes =
             (number(&sent["opcode"]) == BINARY).then(|| BASE64.decode(data(sent).as_bytes()).ok()).flatten();
         // A binary message may be a text all the same, with links and secrets.

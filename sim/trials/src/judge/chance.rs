@@ -111,6 +111,8 @@ impl Judge<'_> {
                 "`{name}` is unchecked in a difference that did not repeat with other randomness"
             ));
             damage.changes.clear();
+            // Another injection point may do the same damage without any luck.
+            self.memory.judged.clear();
         }
         Ok(damage)
     }

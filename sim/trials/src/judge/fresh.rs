@@ -42,7 +42,8 @@ fn is_a_boundary(answer: &Answer, word: &str) -> bool {
     types.any(|(_, value)| value.contains("boundary=") && value.contains(word.trim_matches('-')))
 }
 
-/// The likeliest first: all values that look drawn, each of those, other headers, and the texts in the body. Unless
+/// The likeliest first: all values that look drawn, each of those, other headers, and the texts in the body and
+/// the query. Unless
 /// it `wants_all`, it has two: the values that look drawn, and the other headers.
 fn candidates(answer: &Answer, wants_all: bool) -> Vec<Replacements> {
     let [path, body] = &answer.sent;
@@ -71,7 +72,8 @@ fn candidates(answer: &Answer, wants_all: bool) -> Vec<Replacements> {
     // The parts of a form with files are no fields.
     let has_parts =
         body.lines().next().is_some_and(|line| line.starts_with("--") && is_a_boundary(answer, line));
-    let typed = fields(body).into_iter().filter(|it| !has_parts && is_typed(it));
+    let of_the_query = path.split_once('?').into_iter().flat_map(|(_, query)| fields(query));
+    let typed = fields(body).into_iter().filter(|_| !has_parts).chain(of_the_query).filter(is_typed);
     let typed = typed.map(|it| it.replacement(&another(&it.value)));
     let others = Vec::from_iter(others.chain(typed));
     let together = (drawn.len() > 1).then(|| drawn.clone());
@@ -108,7 +110,7 @@ impl Judge<'_> {
     }
 
     /// Whether a request adds a row, and still succeeds when it is sent again in vain. An edit adds none, and a duplicate is
-    /// refused. The sweep tries the texts in the body of no other request.
+    /// refused. The sweep tries the texts of no other request.
     fn may_have_a_key(&self, request: &Request) -> Asked<bool> {
         let answers = &self.reference(&[request.clone(), request.clone()], self.memory.depth)?.get().answers;
         Ok(answers[1].is_success

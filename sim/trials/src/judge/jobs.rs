@@ -134,7 +134,7 @@ impl<'a> Judge<'a> {
         {
             words = "takes effect twice";
         } else if !damage.changes.is_empty() {
-            let course = self.course_of(&scene, &damage)?;
+            let course = self.steady_course_of(&scene, &mut damage, &orders)?;
             let has_a_trace = self.leave_out_the_traces(&course, &damage);
             damage =
                 self.nearest(seen, (&orders, Depth::Shown), &|it| is_shown(it) && !course.is_a_new_row(it))?;
@@ -200,9 +200,9 @@ impl<'a> Judge<'a> {
                 Some(Alarm { flaw: Flaw::GapInTheQueue, ..alarm })
             }
             Flaw::Lasting => {
-                let course = self.course_of(&alarm.scene, &alarm.damage)?;
-                self.leave_out_the_traces(&course, &alarm.damage);
-                let order = std::slice::from_ref(&alarm.damage.order);
+                let (mut damage, order) = (alarm.damage.clone(), std::slice::from_ref(&alarm.damage.order));
+                let course = self.steady_course_of(&alarm.scene, &mut damage, order)?;
+                self.leave_out_the_traces(&course, &damage);
                 let left = self.nearest(self.see(&alarm.scene)?, (order, Depth::Shown), &is_shown)?.changes;
                 let flaw =
                     if self.tells_of_a_failure(&course, &left) { Flaw::FailedJob } else { Flaw::Lasting };
@@ -213,7 +213,15 @@ impl<'a> Judge<'a> {
     }
 
     /// Whether a damaged column has a third word in the end, as when a janitor has marked the job of a dead worker.
-    pub(super) fn is_given_up_later(&self, alarm: &Alarm) -> Asked<bool> {
+    pub(super) fn is_given_up_later(&mut self, alarm: &Alarm, orders: &[Order]) -> Asked<bool> {
+        if !self.gets_a_third_word(alarm)? {
+            return Ok(false);
+        }
+        let damage = self.without_noise_of_reads(self.see(&alarm.scene)?, orders, &alarm.damage)?;
+        self.gets_a_third_word(&Alarm { damage, ..alarm.clone() })
+    }
+
+    fn gets_a_third_word(&self, alarm: &Alarm) -> Asked<bool> {
         let Some(later) = self.after_all_leases(alarm)? else { return Ok(false) };
         let since = self.difference(later, self.see(&alarm.scene)?, Depth::Aged)?;
         let damage = Vec::from_iter(alarm.damage.changes.iter().filter(|it| is_shown(it)));
@@ -281,20 +289,42 @@ impl<'a> Judge<'a> {
         Ok(all)
     }
 
+    /// The course without the words that a read draws by itself, as a tip of the day. It takes those out of the `damage`.
+    fn steady_course_of(&mut self, scene: &Scene, damage: &mut Damage, orders: &[Order]) -> Asked<Course> {
+        let (course, mut telling) = (self.course_of(scene, damage)?, damage.clone());
+        telling.changes.retain(|change| course.has_a_new_state(change, false));
+        if telling.changes.is_empty() {
+            return Ok(course);
+        }
+        *damage = self.without_noise_of_reads(self.see(scene)?, orders, &telling)?;
+        self.course_of(scene, damage)
+    }
+
+    /// What the reads show while the job stands at the fault of a scene, or else before it begins. No state from then is news
+    /// of a failure.
+    fn at_the_fault(&self, scene: &Scene) -> Asked<Option<Seen<'a>>> {
+        if !scene.is_a_power_loss() && !self.rehearsal().has_hit_the_request(&*self.see(scene)?) {
+            if scene.point.is_none() {
+                return Ok(None);
+            }
+            let held = self.see(&Scene { kind: Fault::Stall.into(), ..scene.varied(Variation::Frozen) })?;
+            // The job may hold a lock that the reads wait for.
+            if held.unserved.len() <= self.see(scene)?.unserved.len() {
+                return Ok(Some(held));
+            }
+        }
+        self.see(&Scene::reference(&scene.requests, Depth::Shown).varied(Variation::Frozen)).map(Some)
+    }
+
     fn course_of(&self, scene: &Scene, damage: &Damage) -> Asked<Course> {
         let (seen, alone) = (self.see(scene)?, self.reference(&scene.requests[..1], Depth::Shown)?);
         let between = |one, other| {
             Ok(self.difference(one, other, Depth::Shown)?.into_iter().filter(is_shown).collect())
         };
-        // A state that the step has before its job begins is no news of a failure.
-        let frozen = match scene.is_a_power_loss() || self.rehearsal().has_hit_the_request(&seen) {
-            true => Some(Scene::reference(&scene.requests, Depth::Shown)),
-            false => scene.point.as_ref().map(|_| Scene { kind: Fault::Stall.into(), ..scene.clone() }),
-        };
         Ok(Course {
             usual: between(self.reference(&damage.order, Depth::Shown)?, self.reference(&[], Depth::Shown)?)?,
-            since_the_fault: match frozen {
-                Some(frozen) => between(seen, self.see(&frozen.varied(Variation::Frozen))?)?,
+            since_the_fault: match self.at_the_fault(scene)? {
+                Some(frozen) => between(seen, frozen)?,
                 None => Vec::new(),
             },
             from_the_step: between(seen, alone)?,

@@ -31,7 +31,7 @@ impl Judge<'_> {
         let waits = self.memory.role != Role::Scout || self.setting.paused_schedulers.is_empty();
         if waits && self.is_only_late(&alarm, orders, &is_shown)? {
             return Ok(None);
-        } else if waits && self.is_given_up_later(&alarm)? {
+        } else if waits && self.is_given_up_later(&alarm, orders)? {
             return Ok(Some(Alarm { flaw: Flaw::FailedJob, ..alarm }));
         }
         // Any read may tell of a job that has failed, so the judge of a job comes here with all of them.

@@ -32,6 +32,7 @@ use futures::future::join;
 use rt::time::{Instant, sleep, sleep_until};
 use seedstorm_load::walk::Walk;
 use seedstorm_protocols::sqlite::JOURNAL;
+use std::collections::BTreeMap;
 use std::time::Duration;
 use user::{ask, go_on, until};
 
@@ -193,10 +194,19 @@ impl<'a, L: Lab> Player<'a, L> {
         if scene.depth > Depth::Stored {
             self.read_as_each_user(scene, (walk, walks), has_restarted, &mut seen).await;
         }
-        let looping =
-            lab.starts().into_iter().find(|(it, count)| *count >= starts.get(it).unwrap_or(&0) + CRASH_LOOP);
-        let crash_loop = looping.map(|(machine, _)| lab.machines()[machine].clone());
+        let crash_loop = self.crash_loop_since(&starts);
         Ok(Observation { at_ns: lab.now_ns(), has_a_start: lab.starts() != first_starts, crash_loop, ..seen })
+    }
+
+    /// A machine that has been started again and again since it had so many `starts`.
+    fn crash_loop_since(&self, starts: &BTreeMap<usize, u64>) -> Option<String> {
+        let is_looping =
+            |(machine, count): &(usize, u64)| *count >= starts.get(machine).unwrap_or(&0) + CRASH_LOOP;
+        self.lab
+            .starts()
+            .into_iter()
+            .find(is_looping)
+            .map(|(machine, _)| self.lab.machines()[machine].clone())
     }
 
     /// Does what a variation does before the first request, and gives what the user has then.
