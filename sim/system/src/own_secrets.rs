@@ -11,6 +11,8 @@ use std::path::Path;
 
 /// So many secrets may have left the Compose file since `init`.
 const MOST_SHIFT: usize = 50;
+/// Before one letter, which JSON within JSON within TOML has escaped.
+const MOST_BACKSLASHES: usize = 7;
 /// How the variables begin that take the place of stand-ins. A name like this keeps their values out of all output.
 const VARIABLE: &str = "SEEDSTORM_SECRET";
 
@@ -43,10 +45,7 @@ impl StandIns {
         all.sort_by_key(|(_, secret)| Reverse(secret.len()));
         let (mut hidden, mut rest) = (String::new(), text);
         while let Some(letter) = rest.chars().next() {
-            match all
-                .iter()
-                .find_map(|(stand_in, secret)| Some((stand_in, secret.chars().try_fold(rest, after)?)))
-            {
+            match all.iter().find_map(|(stand_in, secret)| Some((stand_in, after(rest, secret)?))) {
                 Some((stand_in, tail)) => (hidden, rest) = (hidden + stand_in, tail),
                 None => (hidden, rest) = (hidden + &rest[..letter.len_utf8()], &rest[letter.len_utf8()..]),
             }
@@ -95,25 +94,23 @@ impl StandIns {
     }
 }
 
-/// The rest of a `text` that begins with a `letter`, as it stands or as a URL, a form, JSON or TOML escapes it.
-fn after(text: &str, letter: char) -> Option<&str> {
+/// The rest of a `text` that begins with a `secret`, as it stands or as a URL, a form, JSON or TOML escapes it.
+fn after<'t>(text: &'t str, secret: &str) -> Option<&'t str> {
+    let Some(letter) = secret.chars().next() else { return Some(text) };
+    let (own, others) = secret.split_at(letter.len_utf8());
     if letter.is_ascii_alphanumeric() {
-        return text.strip_prefix(letter);
+        return after(text.strip_prefix(own)?, others);
     }
-    let strip = |text, form: &str| {
-        str::split_at_checked(text, form.len()).filter(|(own, _)| own.eq_ignore_ascii_case(form))
-    };
-    let percents = String::from_iter(letter.to_string().bytes().map(|byte| format!("%{byte:02x}")));
-    let escaped = text.trim_start_matches('\\');
-    let forms = [
-        (text, percents.replace('%', "%25")),
-        (text, percents),
-        (text, if letter == ' ' { "+" } else { "\0" }.to_owned()),
-        (escaped, format!("u{:04x}", u32::from(letter))),
-        (escaped, letter.to_string()),
-    ];
-    let rest = forms.iter().find_map(|(text, form)| Some(strip(text, form)?.1));
-    rest.or_else(|| (letter == '\\' && escaped.len() < text.len()).then_some(escaped))
+    let percents = String::from_iter(own.bytes().map(|byte| format!("%{byte:02x}")));
+    let forms = [own, &percents.replace('%', "%25"), &percents, &format!("u{:04x}", u32::from(letter)), "+"];
+    let forms = &forms[..forms.len() - usize::from(letter != ' ')];
+    let backslashes = text.bytes().take_while(|byte| *byte == b'\\').count().min(MOST_BACKSLASHES);
+    (0..=backslashes).flat_map(|skipped| forms.iter().map(move |form| (&text[skipped..], form))).find_map(
+        |(text, form)| {
+            let (start, rest) = text.split_at_checked(form.len())?;
+            start.eq_ignore_ascii_case(form).then(|| after(rest, others))?
+        },
+    )
 }
 
 /// Where a text has a stand-in, and not a longer one that begins or ends like it.
@@ -180,5 +177,11 @@ mod tests {
         let stand_ins = StandIns(secrets.map(|(stand_in, secret)| (stand_in.into(), secret.into())).into());
         let text = r#"Velvet+otter%2177%22%C3%A4 Velvet%20otter!77\\\"\u00E4 Velvet%2520otter!77"ä-and-more"#;
         assert_eq!(stand_ins.hide(text), "one one two");
+        for secret in ["Winter%2526otter", r"Quartz\\heron91"] {
+            assert_eq!(
+                StandIns([("one".into(), secret.into())].into()).hide(&format!("={secret};")),
+                "=one;"
+            );
+        }
     }
 }

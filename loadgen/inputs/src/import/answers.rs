@@ -1,6 +1,7 @@
 //! Which message of a server is the answer to one of its client, and how a replay knows that again among others.
 
 use super::draft::Sign;
+use super::heartbeats::REACTION_MS;
 use super::recording::is_token;
 use super::websocket::{data, is_sent, time_ms};
 use regex::Regex;
@@ -12,15 +13,15 @@ use std::sync::LazyLock;
 const IDS: [&str; 5] = ["/id", "/ref", "/requestId", "/request_id", "/invocationId"];
 /// The answer with that number is looked for among so many messages.
 const MOST_AHEAD: usize = 64;
-/// What comes so long after the first message that follows a request is news, and no part of its answer.
-const LONGEST_ANSWER_MS: i64 = 5000;
+/// What comes later than this after a part of an answer is news, unless the client has waited for it.
+const LONGEST_GAP_MS: i64 = 1000;
 
 /// An event of Socket.IO that asks for an acknowledgement, with its namespace and its number.
 static ASKS: LazyLock<Regex> =
     LazyLock::new(|| Regex::new(r"^42((?:/[^,]*,)?\d+\[)").expect("a valid pattern"));
 /// The beginning of a message: up to the first key of an object with the word after that, or the first word of a list.
 static HEAD: LazyLock<Regex> = LazyLock::new(|| {
-    let word = r#""[A-Za-z_ .:/-]{1,40}""#;
+    let word = r#""[A-Za-z_.:/-]{1,40}""#;
     Regex::new(&format!(
         r"^(?:(\s*\{{\s*{word})(\s*:\s*{word})?|\d*(?:/[^,]*,)?\[{word}|[A-Za-z_]{{1,40}}\b)"
     ))
@@ -30,7 +31,8 @@ static HEAD: LazyLock<Regex> = LazyLock::new(|| {
 /// The messages of one socket, without its heartbeats.
 pub(super) struct Dialogue<'a> {
     messages: &'a [&'a Value],
-    /// The first keys that have several words as their values, as `type` has.
+    /// The first keys whose words say what a message is, as those of `type` do. The client uses such a key too, or it tells
+    /// the parts of one answer apart. Any other may hold data.
     tags: BTreeSet<&'a str>,
     /// The kinds that have come twice with no message of the client in between.
     news: BTreeSet<&'a str>,
@@ -38,13 +40,15 @@ pub(super) struct Dialogue<'a> {
 
 impl<'a> Dialogue<'a> {
     pub(super) fn new(messages: &'a [&'a Value]) -> Self {
-        let mut words = BTreeMap::<_, BTreeSet<_>>::new();
-        for head in messages.iter().filter_map(|message| HEAD.captures(data(message))) {
-            if let Some((key, word)) = head.get(1).zip(head.get(2)) {
-                words.entry(key.as_str()).or_default().insert(word.as_str().trim_start_matches([':', ' ']));
-            }
+        let mut tags = BTreeSet::new();
+        for turn in messages.split(|message| is_sent(message)) {
+            tags.extend(keys_with_several_words(turn));
         }
-        let tags = words.into_iter().filter(|(_, words)| words.len() > 1).map(|(key, _)| key).collect();
+        let sent = messages.iter().filter(|message| is_sent(message));
+        let own = BTreeSet::from_iter(
+            sent.filter_map(|message| Some(HEAD.captures(data(message))?.get(1)?.as_str())),
+        );
+        tags.extend(keys_with_several_words(messages).filter(|key| own.contains(key)));
         let mut dialogue = Dialogue { messages, tags, news: BTreeSet::new() };
         for turn in messages.split(|message| is_sent(message)) {
             let mut seen = BTreeSet::new();
@@ -71,11 +75,15 @@ impl<'a> Dialogue<'a> {
         let replies = Vec::from_iter(later.iter().copied().take_while(|message| !is_sent(message)));
         // A message without a word in it is of the protocol, and may only have come late.
         let first = *replies.iter().min_by_key(|message| !data(message).contains(char::is_alphabetic))?;
-        let end_ms = until_ms.min(time_ms(first) + LONGEST_ANSWER_MS);
-        let is_a_part = |message: &&'a Value| {
-            time_ms(message) <= end_ms && self.kind(message).is_some_and(|kind| !self.news.contains(kind))
-        };
-        let parts = Vec::from_iter(replies.iter().copied().filter(is_a_part));
+        let (mut parts, mut latest_ms) = (Vec::new(), time_ms(first));
+        for message in replies.iter().copied().filter(|message| time_ms(message) <= until_ms) {
+            let is_awaited = until_ms - time_ms(message) < REACTION_MS;
+            let is_in_time = is_awaited || time_ms(message) - latest_ms <= LONGEST_GAP_MS;
+            if is_in_time && self.kind(message).is_some_and(|kind| !self.news.contains(kind)) {
+                parts.push(message);
+                latest_ms = time_ms(message);
+            }
+        }
         // Only the last part says that all is done, but a value can be taken from the answer alone.
         let last = parts.last().copied().unwrap_or(first);
         let gives_a_value = |part: &&'a Value| {
@@ -91,6 +99,16 @@ impl<'a> Dialogue<'a> {
         let is_telling = |kind: &&str| kind.contains('"') || !std::ptr::eq(own, replies[0]);
         Some((own, self.kind(own).filter(is_telling).map(|kind| Sign::Words(kind.into()))))
     }
+}
+
+fn keys_with_several_words<'a>(messages: &[&'a Value]) -> impl Iterator<Item = &'a str> + use<'a> {
+    let mut words = BTreeMap::<_, BTreeSet<_>>::new();
+    for head in messages.iter().filter_map(|message| HEAD.captures(data(message))) {
+        if let Some((key, word)) = head.get(1).zip(head.get(2)) {
+            words.entry(key.as_str()).or_default().insert(word.as_str().trim_start_matches([':', ' ']));
+        }
+    }
+    words.into_iter().filter(|(_, words)| words.len() > 1).map(|(key, _)| key)
 }
 
 /// The words of a message that may be ids, after the number that a packet of Socket.IO begins with.

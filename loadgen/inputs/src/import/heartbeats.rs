@@ -10,7 +10,7 @@ use std::collections::{BTreeMap, BTreeSet};
 /// Stands for the part of a heartbeat that varies.
 const ANY: char = '…';
 /// A program replies within this time, and a heartbeat that needs a reply comes no more often.
-const REACTION_MS: i64 = 500;
+pub(super) const REACTION_MS: i64 = 500;
 const SHORTEST_PERIOD_MS: i64 = 50;
 
 /// Those of one socket.
@@ -129,7 +129,11 @@ fn is_steady(messages: &[Value], places: &[usize]) -> bool {
     let gaps = Vec::from_iter(
         places.windows(2).map(|pair| time_ms(&messages[pair[1]]) - time_ms(&messages[pair[0]])),
     );
+    let (first, last) = (places[0], places[places.len() - 1]);
+    let is_one_answer =
+        first > 0 && is_sent(&messages[first - 1]) && !messages[first..last].iter().any(is_sent);
     gaps.len() > 1
+        && !is_one_answer
         && gaps[0] >= SHORTEST_PERIOD_MS
         && gaps.iter().all(|gap| (gap - gaps[0]).abs() < REACTION_MS.min(gaps[0] / 2))
 }

@@ -209,6 +209,7 @@ fn a_heartbeat_is_known_by_its_rhythm_and_by_no_word() {
         ("0>add 0<ok 5<knock:98! 5>here:98 10<knock:103! 10>here:103", json!({"knock:…!": "here:…"}), 1),
         ("0>add 0<ok 5<tick 10<tick 12>add 12<ok 15<tick", json!({"tick": ""}), 2),
         ("0>add 0.1<ok 0.2<tick 0.4<tick 0.6<tick", json!({"tick": ""}), 1),
+        ("0>export 0.1<done:33 0.2<done:66 0.3<done:100", Value::Null, 1),
         ("0>list 0<row:1 0<row:2 0<row:3", Value::Null, 1),
         ("0>get 1<total:0 1>add 1<ok 1>get 2<total:1 2>add 2<ok", Value::Null, 4),
         (r#"0>add 0<ok 5<knock 5>{"token":"Kx93hQ7b"} 10<knock 10>{"token":"Kx93hQ7b"}"#, Value::Null, 3),
@@ -230,6 +231,9 @@ fn a_message_waits_for_the_kind_of_answer_that_was_recorded() {
         (r#"0>{"do":"add"} 0<{"made":71} 0<{"news":true} 1>{"open":71}"#, json!(r#"{"made""#)),
         (r#"0>{"do":"add"} 0<{"sum":3} 9<{"news":true}"#, json!(r#"{"sum""#)),
         (r#"0>get 0<{"state":"open"}"#, json!(r#"{"state""#)),
+        (r#"0>{"do":"add"} 0<{"sum":3} 2<{"news":true} 3>{"do":"get"}"#, json!(r#"{"sum""#)),
+        (r#"0>{"do":"add"} 0<{"is":"saving"} 3<{"is":"saved"} 3.1>{"do":"get"}"#, json!(r#"{"is":"saved""#)),
+        (r#"0>{"do":"draw"} 0<{"name":"yak"} 1>{"do":"draw"} 1<{"name":"owl"}"#, json!(r#"{"name""#)),
         ("0>add 0<saving 1<saved", json!("saved")),
         ("0>draw 0<walnut", Value::Null),
     ] {

@@ -1,6 +1,6 @@
 //! A visit under way: the simulation on its thread, the clients outside, and what has passed between them.
 
-use super::script;
+use super::script::{self, Script};
 use super::sockets::{self, Clients};
 use seedstorm_console::{CancelToken, eprintln, println};
 use seedstorm_load::Capture;
@@ -10,7 +10,6 @@ use seedstorm_system::relay::{Input, Output};
 use std::collections::BTreeMap;
 use std::ffi::OsString;
 use std::net::TcpListener;
-use std::process::Child;
 use std::sync::mpsc::{RecvTimeoutError, channel};
 use std::thread;
 use std::time::{Duration, UNIX_EPOCH};
@@ -92,7 +91,7 @@ fn show(reply: &[u8], request: impl FnOnce() -> Option<String>) {
     }
 }
 
-fn begin(ports: &[Port], command: &[OsString]) -> anyhow::Result<Option<Child>> {
+fn begin(ports: &[Port], command: &[OsString]) -> anyhow::Result<Option<Script>> {
     for Port { number, server, .. } in ports {
         println!("http://localhost:{number} is {server}");
     }
@@ -121,7 +120,7 @@ pub(super) fn serve(
         Capture::new(ports.iter().map(|it| it.number).collect()),
         Some(Waiting::new("the system is starting")),
     );
-    let (mut child, mut requests, mut total, mut logs) = (None::<Child>, BTreeMap::new(), 0, 0..MOST_LOGS);
+    let (mut child, mut requests, mut total, mut logs) = (None::<Script>, BTreeMap::new(), 0, 0..MOST_LOGS);
     let ending = loop {
         match outputs.recv_timeout(GLANCE) {
             Ok(Output::Ready) => {
@@ -146,7 +145,7 @@ pub(super) fn serve(
             Err(RecvTimeoutError::Timeout) => {}
             Err(RecvTimeoutError::Disconnected) => break None,
         }
-        match child.as_mut().map(Child::try_wait).transpose()?.flatten() {
+        match child.as_mut().map(|script| script.child.try_wait()).transpose()?.flatten() {
             _ if cancel.is_cancelled() => break None,
             Some(status) => break (!status.success()).then(|| format!("the command has failed ({status})")),
             None if total > MOST_BYTES => {

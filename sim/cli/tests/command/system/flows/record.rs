@@ -153,6 +153,23 @@ fn what_a_script_has_started_ends_with_it() {
 }
 
 #[test]
+fn a_process_that_the_command_has_inherited_goes_on() {
+    let sandbox = board("", "");
+    sandbox.write("send.py", include_str!("send.py"));
+    let usual = sandbox.command(&[]);
+    let line = r#"exec "$0" record --port 0 -- /bin/sh -c "$1" > >(tr e E)"#;
+    let mut shell = std::process::Command::new("bash");
+    shell
+        .args(["-c", line])
+        .arg(usual.get_program())
+        .arg("/usr/bin/python3 -S send.py $SEEDSTORM_URL/notes --form x");
+    shell
+        .current_dir(sandbox.path(""))
+        .envs(usual.get_envs().filter_map(|(name, value)| Some((name, value?))));
+    assert!(Outcome::of(&mut shell).exits_with(0).contains("EvEry stEp rEpEats"));
+}
+
+#[test]
 fn a_mistake_in_another_workload_is_not_blamed_on_the_visit() {
     let sandbox = board("", "");
     let other = "[[workload]]\nkind = 'availability'\nprotocol = 'http'\nmachines = 'web'\nport = 9\nread.path = '/'\n[[workload]]";
