@@ -92,10 +92,12 @@ pub(crate) struct Memory {
     pub(crate) rival: Option<Request>,
     /// For scenes without reads, and with.
     mask_sources: [Vec<MaskSource>; 2],
+    /// The requests of the last race.
+    racers: BTreeSet<Request>,
     /// Many injection points end in the same way.
     judged: BTreeSet<(Vec<Order>, Vec<Change>)>,
-    /// Differences that no read has shown: from which order of steps, where, in which columns, and whether the row is there.
-    hidden: BTreeSet<(Vec<usize>, Location, Vec<String>, bool)>,
+    /// Differences that no read has shown: from which order, where, in which columns, and whether the row is there.
+    hidden: BTreeSet<(Order, Location, Vec<String>, bool)>,
     /// How sure it has to be of the next scene.
     pub(crate) role: Role,
     /// What the last scene has left in the stores, if it was judged at [`Depth::Bare`].
@@ -178,6 +180,8 @@ impl<'a> Judge<'a> {
         }
         if scene.is_a_power_loss() {
             self.forget_the_lost_sessions();
+        } else if scene.is_a_race() {
+            self.forget_the_draws_of_other_races(scene);
         }
         let (depth, first) = (self.memory.depth, scene.at(self.memory.depth));
         let (first, seen) = self.with_listed_ids(&first)?;
@@ -201,7 +205,7 @@ impl<'a> Judge<'a> {
         }
         let marks = |it: &Change| {
             (
-                Vec::from_iter(damage.order.iter().map(|it| it.step)),
+                damage.order.clone(),
                 it.location.clone(),
                 it.columns().into_iter().cloned().collect(),
                 it.got.is_some(),

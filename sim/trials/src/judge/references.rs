@@ -220,6 +220,22 @@ impl<'a> Judge<'a> {
         self.memory.mask_sources[1].retain(|it| !matches!(it, MaskSource::Retried(..)));
     }
 
+    /// A column that is drawn where one request takes effect may be a total where two do, and only their restarts show that.
+    pub(super) fn forget_the_draws_of_other_races(&mut self, race: &Scene) {
+        let requests = BTreeSet::from_iter(race.requests.iter().cloned());
+        if std::mem::replace(&mut self.memory.racers, requests.clone()) == requests {
+            return;
+        }
+        let is_restarted =
+            |place: usize| matches!(self.observations.all[place].0.variation, Variation::RestartedBefore(_));
+        for sources in &mut self.memory.mask_sources {
+            sources.retain(|source| match source {
+                MaskSource::Equal([_, varied]) => !is_restarted(*varied),
+                other => !matches!(other, MaskSource::Drawn(..)),
+            });
+        }
+    }
+
     /// Runs an order once more, and masks what that changes.
     pub(super) fn vary(&mut self, order: &[Request], depth: Depth, variation: Variation) -> Asked<()> {
         let is_equal = variation == Variation::OtherRandomness;
