@@ -65,7 +65,8 @@ class Handler(BaseHTTPRequestHandler):
             sql("INSERT INTO notes VALUES (?)", word := "".join(random.sample("bcdfghjklmnpqrstvwxz", 6)))
             return self.answer({"ref": word}, 201)
         if self.path == "/signed":
-            return self.answer({}, 200 if (self.headers["x-proof"], body.decode()) == (PROOF, f"check={CHECK}") else 403)
+            is_signed = (self.headers["x-proof"], body.decode()) == (PROOF, f"check={CHECK}")
+            return self.answer({}, 200 if is_signed else 403)
         if self.path == "/exports":
             return self.answer({}, 202)
         if self.path == "/pins":

@@ -1,4 +1,4 @@
-"""A till on a WebSocket, which stores who comes and goes. Each socket has a token, and a seat is held until its socket closes."""
+"""A till on WebSockets that stores who comes and goes. Each socket has a token, and holds a seat until it closes."""
 
 import base64
 import contextlib
@@ -76,7 +76,8 @@ class Handler(BaseHTTPRequestHandler):
                     has_entered = True
                 self.say(answer(db, message["do"], token, has_entered))
         finally:
-            db.executescript(f"BEGIN; DELETE FROM seat WHERE holder = '{token}'; INSERT INTO log VALUES ('went'); COMMIT")
+            release = f"DELETE FROM seat WHERE holder = '{token}'"
+            db.executescript(f"BEGIN; {release}; INSERT INTO log VALUES ('went'); COMMIT")
 
     def do_GET(self):
         with connect() as db:
