@@ -29,11 +29,16 @@ impl Judge<'_> {
         self.lookalikes(masks, depth, &holds_data)
     }
 
-    /// Those in the replies too. Pages are dear, so they are asked only if the stores have any, or do not tell all.
+    /// Those in the replies too. Pages are dear, so they are asked only if the stores have any or do not tell all, or if a
+    /// page has a long number.
     pub(super) fn all_lookalikes(&self, masks: &Masks, stored: &Masks) -> Asked<Lookalikes> {
         let is_all_stored =
             self.setting.are_stores_readable && self.rehearsal().is_all_stored(self.setting.step);
-        if stored.exact.is_empty() && stored.deadlines.is_empty() && is_all_stored {
+        if stored.exact.is_empty()
+            && stored.deadlines.is_empty()
+            && is_all_stored
+            && !self.shows_a_long_number(masks)?
+        {
             return Ok(Lookalikes::default());
         }
         let shown = self.lookalikes(masks, Depth::Shown, &|location| location.source() == Source::Read)?;
@@ -41,6 +46,15 @@ impl Judge<'_> {
             exact: &shown.exact | &stored.exact,
             deadlines: &shown.deadlines | &stored.deadlines,
         })
+    }
+
+    /// A store may have it as a number, which is compared exactly, and a page as a text that looks like a token.
+    fn shows_a_long_number(&self, masks: &Masks) -> Asked<bool> {
+        let done = self.reference(&[self.setting.own()], Depth::Shown)?;
+        let is_a_number = |value: &String| value.trim_matches('"').bytes().all(|byte| byte.is_ascii_digit());
+        Ok(masks.nominees(&done.state).iter().any(|((location, _, shape), values)| {
+            location.source() == Source::Read && *shape == Shape::Token && values.iter().any(is_a_number)
+        }))
     }
 
     fn lookalikes(

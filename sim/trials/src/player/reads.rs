@@ -28,6 +28,8 @@ struct Reading {
     deadline: Instant,
     /// The values that the scene's requests give. Only those make a read distinct, and no new credential does.
     given: Vec<usize>,
+    /// These are sent twice in a row.
+    doubled: Vec<usize>,
 }
 
 fn add(state: &mut State, read: Table, reply: &Reply) {
@@ -117,7 +119,7 @@ impl<L: Lab> Player<'_, L> {
         let is_shaken = has_restarted || matches!(scene.fault(), Some(Fault::Outage | Fault::LostReply));
         let patience = if is_shaken { self.lab.recovery() } else { Duration::ZERO };
         let given = Vec::from_iter(scene.requests.iter().flat_map(|it| &steps[it.step].gives).copied());
-        let reading = Reading { deadline: Instant::now() + patience, given };
+        let mut reading = Reading { deadline: Instant::now() + patience, given, doubled: Vec::new() };
         // To send the step on trial once more would be a retry.
         let mut reads = Vec::from_iter(self.rehearsal.reads().filter(|it| *it != self.step));
         reads.retain(|read| scene.only_reads.is_empty() || scene.only_reads.contains(read));
@@ -134,10 +136,12 @@ impl<L: Lab> Player<'_, L> {
         let (writing, plain): (Vec<usize>, Vec<usize>) =
             reads.iter().partition(|it| profiles[**it].may_write());
         if scene.variation == Variation::OtherRandomness {
-            let harmless = Vec::from_iter(
-                plain.iter().copied().filter(|it| !profiles[*it].redirects() && !profiles[*it].sets_a_cookie),
-            );
-            self.read_each(&harmless, &mut walks, &reading, &mut Observation::default()).await;
+            let harmless =
+                plain.iter().filter(|it| !profiles[**it].redirects() && !profiles[**it].sets_a_cookie);
+            // A `POST` that seems to read may log the user out, so it must not come before any other read.
+            let (pages, others): (Vec<usize>, _) = harmless.partition(|read| profiles[**read].is_safe);
+            self.read_each(&pages, &mut walks, &reading, &mut Observation::default()).await;
+            reading.doubled = others;
         }
         let lacks_a_value = |read: &usize| walks.iter().all(|walk| walk.values_for(&steps[*read]).is_none());
         let linked = Vec::from_iter(plain.iter().copied().filter(lacks_a_value));
@@ -225,6 +229,9 @@ impl<L: Lab> Player<'_, L> {
             for number in own.into_iter().take(MOST_READS) {
                 let (request, mut sender) =
                     (Request { is_unhurried: true, ..self.request(number) }, walk.clone());
+                if reading.doubled.contains(&number) {
+                    lab.send(&request, &mut walk.clone()).await;
+                }
                 let mut may_log_in = logins > 0;
                 while let Some(reply) = insist(lab, &request, &mut sender, reading.deadline).await {
                     let (mut state, is_unserved) = (State::default(), is_unserved(&reply));
