@@ -94,6 +94,9 @@ impl Judge<'_> {
                 damage = self.nearest(seen, (orders, Depth::Shown), &is_shown)?;
             }
         }
+        if !damage.changes.is_empty() && self.may_have_followed_another_link(seen, &damage)? {
+            return Ok(self.unchecked_in("a read whose link may have led to another entry", damage));
+        }
         self.if_it_repeats(scene, damage, orders)
     }
 
@@ -106,15 +109,18 @@ impl Judge<'_> {
             && self.memory.role != Role::Rerun
             && !self.repeats(scene, &mut damage, orders)?
         {
-            let name = self.rehearsal().name(self.setting.step);
-            self.memory.omissions.insert(format!(
-                "`{name}` is unchecked in a difference that did not repeat with other randomness"
-            ));
-            damage.changes.clear();
+            damage = self.unchecked_in("a difference that did not repeat with other randomness", damage);
             // Another injection point may do the same damage without any luck.
             self.memory.judged.clear();
         }
         Ok(damage)
+    }
+
+    /// Drops the changes of the `damage`, and tells the report `what` was left out.
+    fn unchecked_in(&mut self, what: &str, damage: Damage) -> Damage {
+        let name = self.rehearsal().name(self.setting.step);
+        self.memory.omissions.insert(format!("`{name}` is unchecked in {what}"));
+        Damage { changes: Vec::new(), ..damage }
     }
 
     /// Whether only times differ, and a reference run has the same if it begins when the last request was answered. An

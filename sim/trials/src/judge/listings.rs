@@ -1,7 +1,9 @@
-//! A request that has failed has given no id, but a list may show what it has made. The reads are sent for that too.
+//! The ids that reads take from lists. A request that has failed has given none, but a list may show what it has made.
+//! And a list may lead to another entry than in a reference run.
 
-use super::{Asked, Judge, Seen};
+use super::{Asked, Damage, Judge, Seen, is_stored};
 use crate::scene::{Depth, Scene};
+use crate::state::{Change, split_number};
 use std::collections::BTreeSet;
 
 /// For one value of one request.
@@ -46,5 +48,29 @@ impl<'a> Judge<'a> {
         }
         scene.listed = listed.into_iter().collect();
         self.see(&scene).map(|seen| (scene, seen))
+    }
+
+    /// Whether the stores differ only in ids that were skipped, and all of the `damage` is in reads that follow a link from
+    /// another. A list in the order of a hash then has another entry first, and the link leads to that.
+    pub(super) fn may_have_followed_another_link(&self, seen: Seen<'_>, damage: &Damage) -> Asked<bool> {
+        let rehearsal = self.rehearsal();
+        let is_linked = |change: &Change| {
+            let mut givers = rehearsal.read_of(change).into_iter().flat_map(|read| rehearsal.givers_of(read));
+            givers.any(|giver| rehearsal.profiles[giver].shows)
+        };
+        let is_all_stored = self.setting.are_stores_readable && rehearsal.is_all_stored(self.setting.step);
+        if !is_all_stored || !damage.changes.iter().all(is_linked) {
+            return Ok(false);
+        }
+        let usual = self.reference(&damage.order, Depth::Shown)?;
+        let skipped = self.masks(Depth::Shown)?.skipped_ids([&seen.state, &usual.state]);
+        let is_the_counter = |[got, wanted]: [&str; 2]| {
+            let lead = split_number(got)
+                .zip(split_number(wanted))
+                .and_then(|(got, wanted)| got.1.checked_sub(wanted.1));
+            lead.is_some_and(|lead| skipped.contains(&lead))
+        };
+        let mut stored = self.difference(seen, usual, Depth::Shown)?.into_iter().filter(is_stored);
+        Ok(!skipped.is_empty() && stored.all(|change| change.is_only_in(is_the_counter)))
     }
 }

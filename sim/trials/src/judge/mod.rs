@@ -12,7 +12,7 @@
 //! | `divergence` | the sweep's one question: whether the stores differ |
 //! | `focus` | the few reads that show a damage, so that its experiments need not send the others |
 //! | `hidden` | other ways to read, for damage that the usual one does not show |
-//! | `replies`, `listings` | whether a request was acknowledged, and the ids that a failed one has left |
+//! | `replies`, `listings` | whether a request was acknowledged, and the ids that reads take from lists |
 //! | `acceptances` | two racing requests that both succeed, where only one should |
 //! | `fresh`, `batches` | a second request with values of its own, and a request that is several |
 //! | `retry`, `repair`, `chance` | whether a retry or time repairs the damage, and whether it is only noise |

@@ -95,6 +95,10 @@ impl<'a, L: Lab> Player<'a, L> {
         Player { walk, second: None, is_second: request.is_second, ..*self }
     }
 
+    fn second_user(&self) -> Option<Self> {
+        self.second.as_ref().map(|_| self.sender_of(&Request { is_second: true, ..Request::default() }))
+    }
+
     /// A step as this player's user sends it.
     fn request(&self, step: usize) -> Request {
         if self.is_second { self.rehearsal.of_the_second_user(step) } else { step.into() }
@@ -128,7 +132,7 @@ impl<'a, L: Lab> Player<'a, L> {
         player.play_for_its_state(scene).await
     }
 
-    async fn play_for_its_state(&self, scene: &Scene) -> Result<Observation, L::Halt> {
+    async fn play_for_its_state(mut self, scene: &Scene) -> Result<Observation, L::Halt> {
         let (lab, mut seen, first_starts) = (self.lab, Observation::default(), self.lab.starts());
         let mut walk = self.prepare(scene).await?;
         let (began, starts) = (Instant::now(), lab.starts());
@@ -209,9 +213,9 @@ impl<'a, L: Lab> Player<'a, L> {
             .map(|(machine, _)| self.lab.machines()[machine].clone())
     }
 
-    /// Does what a variation does before the first request, and gives what the user has then.
-    async fn prepare(&self, scene: &Scene) -> Result<Walk, L::Halt> {
-        let (lab, mut walk) = (self.lab, self.walk.clone());
+    /// Does what a variation does before the first request, and gives what the first user has then.
+    async fn prepare(&mut self, scene: &Scene) -> Result<Walk, L::Halt> {
+        let lab = self.lab;
         match scene.variation {
             Variation::OtherRandomness => {
                 lab.reseed(u64::MAX);
@@ -231,13 +235,13 @@ impl<'a, L: Lab> Player<'a, L> {
             }
             _ => {}
         }
-        let may_be_logged_out =
-            matches!(scene.variation, Variation::RestartedBefore(_) | Variation::ADayLater);
-        if may_be_logged_out && self.is_probe_refused(&walk).await {
-            self.log_in(&mut walk).await;
-            self.reload_forms(self.step, &mut walk).await;
+        if !matches!(scene.variation, Variation::RestartedBefore(_) | Variation::ADayLater) {
+            return Ok(self.walk.clone());
         }
-        Ok(walk)
+        if let Some(second) = self.second_user() {
+            self.second = Some(second.logged_in_again().await);
+        }
+        Ok(self.logged_in_again().await)
     }
 
     /// The first start, and the way from there to the step.

@@ -7,7 +7,7 @@ use crate::observation::{Answer, Observation};
 use crate::scene::{Fault, Request, Scene, Variation};
 use crate::state::{STATUS, State, Table, of_body};
 use rt::time::Instant;
-use seedstorm_load::walk::{Reply, Walk};
+use seedstorm_load::walk::{Reply, Step, Walk};
 use seedstorm_template::secrets::MASK;
 use serde_json::json;
 use std::collections::{BTreeMap, BTreeSet};
@@ -30,6 +30,19 @@ struct Reading {
     given: Vec<usize>,
     /// These are sent twice in a row.
     doubled: Vec<usize>,
+    /// The user keeps the values that replies give, for the reads that follow.
+    keeps_links: bool,
+}
+
+impl Reading {
+    /// Gives `walk` the values that it lacks, and that its copy has got from a `step`.
+    fn keep_links(&self, step: &Step, copy: &Walk, walk: &mut Walk) {
+        for name in step.gives.iter().filter(|_| self.keeps_links) {
+            if let (None, Some(value)) = (walk.value(step, *name), copy.value(step, *name)) {
+                walk.set(step, *name, value.clone());
+            }
+        }
+    }
 }
 
 fn add(state: &mut State, read: Table, reply: &Reply) {
@@ -64,8 +77,7 @@ impl<L: Lab> Player<'_, L> {
         has_restarted: bool,
         seen: &mut Observation,
     ) {
-        let second =
-            self.second.as_ref().map(|_| self.sender_of(&Request { is_second: true, ..Request::default() }));
+        let second = self.second_user();
         for (user, before) in [(self, &before)].into_iter().chain(second.iter().map(|it| (it, &it.walk))) {
             let is_own = |it: &(&Request, &Walk)| {
                 it.0.is_second == user.is_second && (!user.is_second || it.0.step == self.step)
@@ -119,7 +131,8 @@ impl<L: Lab> Player<'_, L> {
         let is_shaken = has_restarted || matches!(scene.fault(), Some(Fault::Outage | Fault::LostReply));
         let patience = if is_shaken { self.lab.recovery() } else { Duration::ZERO };
         let given = Vec::from_iter(scene.requests.iter().flat_map(|it| &steps[it.step].gives).copied());
-        let mut reading = Reading { deadline: Instant::now() + patience, given, doubled: Vec::new() };
+        let mut reading =
+            Reading { deadline: Instant::now() + patience, given, doubled: Vec::new(), keeps_links: false };
         // To send the step on trial once more would be a retry.
         let mut reads = Vec::from_iter(self.rehearsal.reads().filter(|it| *it != self.step));
         reads.retain(|read| scene.only_reads.is_empty() || scene.only_reads.contains(read));
@@ -143,8 +156,7 @@ impl<L: Lab> Player<'_, L> {
             self.read_each(&pages, &mut walks, &reading, &mut Observation::default()).await;
             reading.doubled = others;
         }
-        let lacks_a_value = |read: &usize| walks.iter().all(|walk| walk.values_for(&steps[*read]).is_none());
-        let linked = Vec::from_iter(plain.iter().copied().filter(lacks_a_value));
+        let linked = self.lacking_a_value(&plain, &walks);
         self.read_each(&plain, &mut walks, &reading, seen).await;
         for walk in &mut walks {
             self.follow_links(&reads, walk).await;
@@ -157,24 +169,57 @@ impl<L: Lab> Player<'_, L> {
             self.read_each(&again, &mut walks, &reading, &mut round).await;
             seen.rereads.push(round.state);
         }
-        self.read_each(&writing, &mut walks, &reading, seen).await;
+        let rest = [self.lacking_a_value(&linked, &walks), writing].concat();
+        self.read_the_rest(rest, &mut walks, reading, seen).await;
     }
 
-    /// Gets the values that `reads` have from other reads, such as an id from a list, or the cursor of the next page.
-    async fn follow_links(&self, reads: &[usize], walk: &mut Walk) {
+    /// Those of the `reads` that no user can send yet.
+    fn lacking_a_value(&self, reads: &[usize], walks: &[Walk]) -> Vec<usize> {
+        let steps = self.lab.steps();
+        let lacks = |read: &usize| walks.iter().all(|walk| walk.values_for(&steps[*read]).is_none());
+        reads.iter().copied().filter(lacks).collect()
+    }
+
+    /// The reads that write, and those that have their links from such. Each is sent only once, so the sources come first.
+    async fn read_the_rest(
+        &self,
+        mut reads: Vec<usize>,
+        walks: &mut [Walk],
+        mut reading: Reading,
+        seen: &mut Observation,
+    ) {
+        let is_a_read = |giver: usize| self.rehearsal.profiles[giver].shows;
+        let sources =
+            BTreeSet::from_iter(walks.iter().flat_map(|walk| self.sources(&reads, walk, &is_a_read)));
+        reading.keeps_links = true;
+        for source in &sources {
+            let mut unasked = Observation::default();
+            let notes = if reads.contains(source) { &mut *seen } else { &mut unasked };
+            self.read_each(&[*source], walks, &reading, notes).await;
+        }
+        reads.retain(|read| !sources.contains(read));
+        self.read_each(&reads, walks, &reading, seen).await;
+    }
+
+    /// The steps that `may_be_sent` for the values which `reads` lack, and for those which they lack in turn.
+    fn sources(&self, reads: &[usize], walk: &Walk, may_be_sent: &dyn Fn(usize) -> bool) -> BTreeSet<usize> {
         let steps = self.lab.steps();
         let (mut sources, mut ahead) = (BTreeSet::new(), reads.to_vec());
         while let Some(read) = ahead.pop() {
             let lacking = steps[read].needs.iter().filter(|name| walk.value(&steps[read], **name).is_none());
             let givers: Option<Vec<usize>> = lacking
                 .map(|name| self.rehearsal.giver_of(*name, read))
-                .map(|giver| {
-                    giver.filter(|giver| *giver != self.step && self.rehearsal.can_be_reread(*giver))
-                })
+                .map(|giver| giver.filter(|giver| *giver != self.step && may_be_sent(*giver)))
                 .collect();
             ahead.extend(givers.into_iter().flatten().filter(|giver| sources.insert(*giver)));
         }
-        for source in sources {
+        sources
+    }
+
+    /// Gets the values that `reads` have from other reads, such as an id from a list, or the cursor of the next page.
+    async fn follow_links(&self, reads: &[usize], walk: &mut Walk) {
+        let steps = self.lab.steps();
+        for source in self.sources(reads, walk, &|giver| self.rehearsal.can_be_reread(giver)) {
             // A read may log the user out, so its cookies are not kept.
             let answer =
                 ask(self.lab, &Request { is_unhurried: true, ..self.request(source) }, &mut walk.clone())
@@ -257,6 +302,7 @@ impl<L: Lab> Player<'_, L> {
                         walk.clone_from(&sender);
                         continue;
                     }
+                    reading.keep_links(&lab.steps()[number], &sender, walk);
                     seen.state.absorb(state);
                     *seen.turned_away.entry(read.to_string()).or_default() |= is_turned_away;
                     seen.unserved.extend(answer.filter(|_| is_unserved).map(|it| (number, it)));

@@ -23,6 +23,16 @@ impl<L: Lab> Player<'_, L> {
         failure
     }
 
+    /// What the user has after a restart or a day, either of which may have ended their session.
+    pub(super) async fn logged_in_again(&self) -> Walk {
+        let mut walk = self.walk.clone();
+        if self.is_probe_refused(&walk).await {
+            self.log_in(&mut walk).await;
+            self.reload_forms(self.step, &mut walk).await;
+        }
+        walk
+    }
+
     pub(super) async fn reload_forms(&self, step: usize, walk: &mut Walk) {
         // A link that redirects is a command.
         for form in

@@ -1,5 +1,6 @@
 //! The difference between two states, without what two runs of the same requests disagree on.
 
+mod counts;
 mod deadlines;
 mod order;
 mod totals;
@@ -7,7 +8,7 @@ mod totals;
 use super::change::{Change, differing, is_empty_value};
 use super::rows::{Row, flatten};
 use super::shapes::{Shape, is_a_date, is_a_token, shape_of, steady};
-use super::{Location, Source, State, Table, counters};
+use super::{Location, Source, State};
 use crate::rehearsal::Touch;
 pub(crate) use deadlines::{Deadline, precision_s};
 use order::ORDER;
@@ -292,18 +293,6 @@ impl Masks {
             .for_each(|(location, columns)| self.columns.entry(location).or_default().extend(columns));
     }
 
-    /// From the states before a request, after it, and after a second one like it. What is noise stays noise.
-    pub(crate) fn learn_counters(&mut self, states: [&State; 3], given: &[&str]) {
-        let is_plain = |location: &Location, column: &str, value: &str| {
-            steady(value, self.now_s, "") == value
-                || value.contains('/')
-                || self.is_exact(location, column, value)
-        };
-        for (location, column) in counters::find(states, given, &is_plain) {
-            self.columns.entry(location).or_default().entry(column).or_insert(Mask::Counted);
-        }
-    }
-
     fn learn_with(&mut self, masks: &[Mask], states: [&State; 2]) {
         for mask in masks.iter().copied() {
             for (location, rows) in
@@ -340,69 +329,6 @@ impl Masks {
         changes.extend(self.wrong_totals([got, wanted]));
         changes.extend(self.reorderings([got, wanted]));
         changes
-    }
-
-    /// The new values in each column that counts, with repetitions.
-    fn counts(&self, state: &State) -> BTreeMap<(&Location, &String), Vec<String>> {
-        let mut all = BTreeMap::<_, Vec<_>>::new();
-        let has_counters = |table: &&Table| {
-            let mut own = self.columns.iter().filter(|(location, _)| location.table == **table);
-            own.any(|(_, columns)| columns.values().any(|it| *it == Mask::Counted))
-        };
-        for (location, mut row) in state.tables().filter(has_counters).flat_map(|table| state.flat(table)) {
-            let Some((location, columns)) =
-                self.columns.get_key_value(&location).filter(|_| !self.unchecked.contains(&location))
-            else {
-                continue;
-            };
-            for (column, _) in
-                columns.iter().filter(|it| *it.1 == Mask::Counted && !self.is_ignored(location, it.0))
-            {
-                let cell = row.remove_entry(column).filter(|it| self.is_new(location, it));
-                all.entry((location, column)).or_default().extend(cell.map(|it| it.1));
-            }
-        }
-        all.values_mut()
-            .for_each(|values| values.sort_by_cached_key(|it| counters::split(it).map(|it| it.1)));
-        all
-    }
-
-    /// Adds that two rows share a number, and takes away what follows from ids that were used up.
-    fn account_for_counters(&self, changes: &mut Vec<Change>, states: [&State; 2]) {
-        let ([got, wanted], mut renumbering) = (states.map(|it| self.counts(it)), BTreeSet::new());
-        let mut found = Vec::new();
-        for (key @ (location, column), own) in &got {
-            let Some(usual) = wanted.get(key).filter(|it| it.len() == own.len() && *it != own) else {
-                continue;
-            };
-            let row = |value: &str| Some(Row::from([((*column).clone(), value.to_owned())]));
-            if BTreeSet::from_iter(own).len() < BTreeSet::from_iter(usual).len() {
-                found.push(Change::new(location, row(REPEATED), row("distinct")));
-                continue;
-            }
-            for (own, usual) in own.iter().zip(usual).filter(|(own, usual)| own != usual) {
-                let Some(((prefix, number), (_, expected))) =
-                    counters::split(own).zip(counters::split(usual))
-                else {
-                    continue;
-                };
-                renumbering.insert((number, expected));
-                // A number with letters is meant for people, as that of an invoice is.
-                if location.source().is_shown() && !prefix.is_empty() && !prefix.contains([' ', '/']) {
-                    found.push(Change { is_a_gap: true, ..Change::new(location, row(own), row(usual)) });
-                }
-            }
-        }
-        changes.retain_mut(|change| {
-            let is_explained = !renumbering.is_empty()
-                && change.is_only_in(|values| counters::is_renumbered(values, &renumbering));
-            // A count that a read shows cannot be told from the id of the latest row, so the user is told of it.
-            change.is_a_gap =
-                is_explained && change.source().is_shown() && got.keys().all(|it| *it.0 != change.location);
-            !is_explained || change.is_a_gap
-        });
-        found.retain(|it| it.is_a_gap || changes.iter().all(|other| other.location != it.location));
-        changes.extend(found);
     }
 
     /// The columns that it has learned to mask.

@@ -21,6 +21,7 @@ SCHEMA = """
 CREATE TABLE IF NOT EXISTS cell (name PRIMARY KEY, value);
 CREATE TABLE IF NOT EXISTS item (id INTEGER PRIMARY KEY, kind, value);
 CREATE TABLE IF NOT EXISTS part (item, name);
+CREATE TABLE IF NOT EXISTS access (path);
 CREATE TABLE IF NOT EXISTS document AS SELECT 0 is_archived, 1 revision;
 INSERT OR IGNORE INTO cell VALUES ('votes', 40), ('gift', 1), ('seats', 1);
 INSERT OR IGNORE INTO cell VALUES ('place of ann', 1), ('place of bob', 2), ('place of cleo', 3);
@@ -92,8 +93,20 @@ def park(db):
     db.execute("INSERT OR REPLACE INTO cell VALUES ('until', ?), ('state', 'paid')", [int(start) + 2 * QUARTER_S])
 
 
+def add_optimistically(db):
+    """An attempt takes an id, and starts again if another has added an item since."""
+    while True:
+        count = db.execute("SELECT count(*) FROM item").fetchall()[0][0]
+        key = db.execute("UPDATE cell SET value = value + 1 WHERE name = 'votes' RETURNING value").fetchall()[0][0]
+        insert = "INSERT INTO item SELECT ?, 'lamp', 0 WHERE (SELECT count(*) FROM item) = ?"
+        if db.execute(insert, [key, count]).rowcount:
+            return 200, {"id": key}
+
+
 def post(db, name, argument):
-    if name == "update":
+    if name == "optimistic":
+        return add_optimistically(db)
+    elif name == "update":
         put(db, argument, UPDATES[argument](value_of(db, argument)))
     elif name == "copy":
         memory["votes"] += 1
@@ -181,6 +194,10 @@ def get(db, name, argument):
         return b"\0".join(row[0].encode() for row in db.execute("SELECT kind FROM item ORDER BY id"))
     elif name == "index":
         return {"cursor": "next"}
+    elif name == "hashed":
+        return [{"id": row[0]} for row in db.execute("SELECT id FROM item ORDER BY id % 2 = 0, id DESC")]
+    elif name == "label":
+        return {"label": f"lamp number {argument}"}
     elif name == "page":
         return [{"id": row[0]} for row in db.execute("SELECT id FROM item")]
     return {"parts": db.execute("SELECT name FROM part WHERE item = ?", [int(argument)]).fetchall()}
@@ -192,10 +209,12 @@ class Handler(BaseHTTPRequestHandler):
         self.wfile.write(b"HTTP/1.0 %d X\r\ncontent-length: %d\r\n\r\n%s" % (status, len(data), data))
 
     def route(self):
-        return [*self.path.split("/")[1:], ""][:2]
+        return [*self.path.removesuffix("?log").split("/")[1:], ""][:2]
 
     def do_GET(self):
         with connect() as db:
+            if self.path.endswith("?log"):
+                db.execute("INSERT INTO access VALUES (?)", [self.path])
             is_withheld = self.route()[0] == "fresh" and self.headers["cache-control"] != "no-cache"
             self.answer(200, {} if is_withheld else get(db, *self.route()))
 
