@@ -45,6 +45,8 @@ pub mod trace;
 pub use dialogue::Dialogue;
 pub use protocol::Protocol;
 pub use row::StoreKind;
+#[doc(hidden)]
+pub use smtp::MAIL;
 pub use statement::{Login, Pushed, ServerError, Statement};
 pub use text::masks::Masks;
 pub use text::previews::preview;

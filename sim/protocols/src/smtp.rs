@@ -1,4 +1,5 @@
-//! SMTP, as RFC 5321 has it, with `BDAT` of RFC 3030. A mail counts with its last byte, however it is cut into writes.
+//! SMTP, as RFC 5321 has it, with `BDAT` of RFC 3030. A mail counts with its last byte, however it is cut into writes,
+//! unless the server then refuses it.
 
 use crate::decoder::{Decoder, Said};
 use crate::row::{Opening, Row};
@@ -9,7 +10,7 @@ use seedstorm_template::secrets::MASK;
 use std::collections::VecDeque;
 
 /// The shape of the statement that hands a mail over.
-const MAIL: &str = "a mail";
+pub const MAIL: &str = "a mail";
 const GREETINGS: [&str; 3] = ["EHLO", "HELO", "LHLO"];
 /// The codes by which a server asks for more.
 const SEND_THE_TEXT: u64 = 354;
@@ -42,8 +43,8 @@ enum Turn {
 #[derive(Default)]
 struct Smtp {
     turn: Turn,
-    /// The places of the messages that wait for their replies.
-    unanswered: VecDeque<usize>,
+    /// The places of the messages that wait for their replies, each with whether it hands a mail over.
+    unanswered: VecDeque<(usize, bool)>,
 }
 
 impl Decoder for Smtp {
@@ -51,23 +52,28 @@ impl Decoder for Smtp {
         if !said.is_client {
             return self.reply(cursor, said);
         }
-        match &mut self.turn {
-            Turn::Text(last) => text(last, cursor, said)?,
+        let ends_a_mail = match &mut self.turn {
+            Turn::Text(last) => text(last, cursor, said).map(|()| true)?,
             Turn::Credentials => {
                 cursor.line()?;
                 said.name("credentials");
                 said.text.say(&format!(" {MASK}"));
+                false
             }
             Turn::Greeting | Turn::Command => self.command(cursor, said)?,
+        };
+        if let Some(session) = said.session.as_mut().filter(|_| ends_a_mail) {
+            session.execute(&Command { shape: MAIL.into(), writes: vec![MAIL.into()], ..Command::default() });
         }
         (self.turn, said.is_request) = (Turn::Command, true);
-        self.unanswered.push_back(said.place);
+        self.unanswered.push_back((said.place, ends_a_mail));
         Ok(())
     }
 }
 
 impl Smtp {
-    fn command(&self, cursor: &mut Cursor<'_>, said: &mut Said) -> Result<(), Stop> {
+    /// True for the last chunk of a mail.
+    fn command(&self, cursor: &mut Cursor<'_>, said: &mut Said) -> Result<bool, Stop> {
         // After `STARTTLS`, the next bytes are those of a handshake.
         if !first(cursor.rest(), 4).iter().all(u8::is_ascii_alphabetic) {
             return Err(Stop::Nonsense);
@@ -88,13 +94,11 @@ impl Smtp {
                 let length = decimal(length).ok_or(Stop::Nonsense)?;
                 cursor.content(length)?;
                 said.text.say(&format!(" ({})", size(length)));
-                if rest.first().is_some_and(|word| word.eq_ignore_ascii_case(b"LAST")) {
-                    hand_over(said);
-                }
+                return Ok(rest.first().is_some_and(|word| word.eq_ignore_ascii_case(b"LAST")));
             }
             _ => said.text.quote(&line[words[0].len()..]),
         }
-        Ok(())
+        Ok(false)
     }
 
     /// All lines of a reply but its last have a dash after their code.
@@ -111,7 +115,11 @@ impl Smtp {
         };
         said.name(&code.to_string());
         said.text.quote(&line[3..]);
-        (said.answers, said.is_error) = (self.unanswered.pop_front(), code >= 400);
+        let (place, ends_a_mail) = self.unanswered.pop_front().unzip();
+        (said.answers, said.is_error) = (place, code >= 400);
+        if let Some(session) = said.session.as_mut().filter(|_| said.is_error && ends_a_mail == Some(true)) {
+            session.refuse(line, false);
+        }
         self.turn = match self.turn {
             _ if code == SEND_THE_TEXT => Turn::Text(*b"\0\0\r\n"),
             _ if code == SEND_CREDENTIALS => Turn::Credentials,
@@ -132,13 +140,5 @@ fn text(last: &mut [u8; 4], cursor: &mut Cursor<'_>, said: &mut Said) -> Result<
     });
     cursor.take(end.map_or(rest.len(), |end| end + 1) as u64);
     cursor.settle();
-    end.ok_or(Stop::Short)?;
-    hand_over(said);
-    Ok(())
-}
-
-fn hand_over(said: &mut Said) {
-    if let Some(session) = &mut said.session {
-        session.execute(&Command { shape: MAIL.into(), writes: vec![MAIL.into()], ..Command::default() });
-    }
+    end.map(drop).ok_or(Stop::Short)
 }

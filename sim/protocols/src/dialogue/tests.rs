@@ -210,6 +210,8 @@ fn what_a_server_pushes_or_refuses_is_heard_however_its_bytes_are_cut() {
         (redis(), Vec::new(), ">3\r\n$7\r\nmessage\r\n$4\r\nnews\r\n$0\r\n\r\n".into(), "from news"),
         (mongodb(), mongodb()[2].0.clone(), failed, "error: E11000 duplicate key"),
         (nats(), Vec::new(), "MSG orders.17 1 2\r\nhi\r\n".into(), "from orders.?"),
+        (smtp(), "BDAT 2 LAST\r\nhi".into(), "451 try later\r\n".into(), "error: 451 try later"),
+        (smtp(), "RCPT TO:<e@f>\r\n".into(), "550 who?\r\n".into(), ""),
     ] {
         for size in [1, 7, usize::MAX] {
             let mut dialogue = Dialogue::default();

@@ -145,7 +145,10 @@ impl Wording<'_> {
         let Some(lead) = lead else { return format!("what follows {step}") };
         let how = if lead.got.is_none() { "too few" } else { "too many" };
         unmasked(&match (lead.call(), lead.table()) {
-            (Some(call), _) => format!("{how} calls to {call}"),
+            (Some(call), _) => match call.strip_suffix(seedstorm_protocols::MAIL) {
+                Some(server) => format!("{how} mails through {}", server.trim_end()),
+                None => format!("{how} calls to {call}"),
+            },
             (_, Some(table)) if is_minor => format!("the log {table}"),
             (_, Some(table)) if lead.is_a_row() && !lead.location.is_a_list() => {
                 format!("{how} rows in {table}")

@@ -17,8 +17,8 @@ const HASH_RANGE: u64 = 1_000_000;
 /// A call that has changed something on an external machine, as `promises` names it.
 pub(crate) fn effect_of(event: &Event, machines: &[String]) -> Option<String> {
     let Peer::Server(machine, _) = event.peer else { return None };
-    let has_effect =
-        event.is_external && event.statement.commits && !event.statement.is_opaque && !event.is_lost;
+    let was_taken = !event.is_lost && event.error.is_none();
+    let has_effect = event.is_external && event.statement.commits && !event.statement.is_opaque && was_taken;
     has_effect.then(|| format!("{} {}", machines[machine], event.shape()))
 }
 

@@ -143,6 +143,29 @@ fn reads_follow_a_cursor_to_a_list_and_the_list_to_a_detail() {
     let steps =
         ["POST /order", "GET /index cursor /cursor", "GET /page/${cursor} id /0/id", "GET /parts/${id}"];
     assert_only_the_bug_fails("interruptions", &steps, "GET /parts");
+    // These two write an access log.
+    let steps = steps.map(|step| step.replace("/index", "/index?log").replace("cursor}", "cursor}?log"));
+    assert_only_the_bug_fails("interruptions", &steps.each_ref().map(String::as_str), "GET /parts");
+}
+
+#[test]
+fn a_list_may_lead_to_another_entry_when_a_race_has_skipped_an_id() {
+    let steps = ["POST /optimistic", "GET /hashed id /0/id", "GET /label/${id}"];
+    let (sandbox, file) = application("races", "broken", &steps);
+    sandbox.test(&file, 2, 0);
+    assert!(sandbox.read("out/report.json").contains("whose link may have led to another entry"));
+}
+
+#[test]
+fn a_mail_that_its_server_refuses_does_not_count() {
+    for (mode, code) in [("drops", 1), ("retries", 0)] {
+        let (sandbox, file) = application("races", mode, &["POST /invite", "GET /"]);
+        sandbox.write("exact.py", include_str!("mail.py"));
+        let relay = "[[machine]]\nname = 'relay'\nexternal = true\nready.tcp = 25\n\
+                     command = ['/usr/bin/python3', '-S', '-B', 'exact.py', 'relay']\n";
+        let screen = sandbox.test(&format!("{file}promises = ['relay']\nmachines = 'api'\n{relay}"), 2, code);
+        assert_eq!(screen.contains("too few mails through relay"), code == 1, "{screen}");
+    }
 }
 
 #[test]
