@@ -38,10 +38,15 @@ impl StandIns {
         StandIns(all)
     }
 
+    /// The secrets that cannot be anything else, each after its stand-in.
+    pub fn distinct(&self) -> impl Iterator<Item = (&String, &String)> {
+        self.0.iter().filter(|(_, secret)| is_distinct(secret))
+    }
+
     /// A visit's `text` with a stand-in for each secret that cannot be anything else, under whichever name and in
     /// whichever escapes it was sent.
     pub fn hide(&self, text: &str) -> String {
-        let mut all = Vec::from_iter(self.0.iter().filter(|(_, secret)| is_distinct(secret)));
+        let mut all = Vec::from_iter(self.distinct());
         all.sort_by_key(|(_, secret)| Reverse(secret.len()));
         let (mut hidden, mut rest) = (String::new(), text);
         while let Some(letter) = rest.chars().next() {

@@ -19,8 +19,8 @@ const ENCODED_BY_BROWSERS: &AsciiSet = &ENCODED.add(b'~').remove(b'*').remove(b'
 #[derive(Debug)]
 pub(super) enum Body {
     Text(Template),
-    /// With the media type that its name suggests.
-    File(Vec<u8>, &'static str),
+    /// With the media type that the name of a file suggests.
+    Bytes(Contents, &'static str),
     /// Each name with its value. A recorded form is encoded as browsers do it.
     Form {
         fields: Vec<[Template; 2]>,
@@ -38,10 +38,60 @@ pub(super) struct Part {
     contents: Contents,
 }
 
+/// Bytes and texts, one after the other.
 #[derive(Debug)]
-enum Contents {
+pub(super) struct Contents(Vec<Piece>);
+
+#[derive(Debug)]
+enum Piece {
     Text(Template),
-    File(Vec<u8>),
+    Bytes(Vec<u8>),
+}
+
+impl Contents {
+    /// Each stretch between two placeholders is in Base64 by itself.
+    fn of_base64(text: &Spanned<String>, setting: &Setting<'_>) -> Result<Self, Fault> {
+        let mut pieces = Vec::new();
+        for stretch in text.get_ref().split_inclusive('}') {
+            let (encoded, placeholder) = stretch.split_at(stretch.find('$').unwrap_or(stretch.len()));
+            let bytes = data_encoding::BASE64_MIME.decode(encoded.as_bytes());
+            pieces.push(Piece::Bytes(
+                bytes.map_err(|error| Fault::at(text, format!("this is not Base64: {error}")))?,
+            ));
+            if !placeholder.is_empty() {
+                pieces.push(Piece::Text(setting.names.parse(placeholder, text)?));
+            }
+        }
+        Ok(Contents(pieces))
+    }
+
+    fn of_file(name: &Spanned<String>, setting: &Setting<'_>) -> Result<Self, Fault> {
+        let path = setting.folder.join(name.get_ref());
+        let bytes = read_body(File::open(&path))
+            .map_err(|error| Fault::at(name, format!("cannot read {}: {error}", path.display())))?;
+        Ok(Contents(vec![Piece::Bytes(bytes)]))
+    }
+
+    fn templates(&self) -> impl Iterator<Item = &Template> {
+        self.0.iter().filter_map(|piece| match piece {
+            Piece::Text(text) => Some(text),
+            Piece::Bytes(_) => None,
+        })
+    }
+
+    fn bytes(&self, mut written: impl FnMut(&Template, Place) -> String) -> Cow<'_, [u8]> {
+        if let [Piece::Bytes(bytes)] = &self.0[..] {
+            return bytes.into();
+        }
+        let mut all = Vec::new();
+        for piece in &self.0 {
+            match piece {
+                Piece::Text(text) => all.extend(written(text, Place::Plain).as_bytes()),
+                Piece::Bytes(bytes) => all.extend(bytes),
+            }
+        }
+        all.into()
+    }
 }
 
 impl Body {
@@ -53,7 +103,9 @@ impl Body {
         };
         if let Some(text) = &entry.body_base64 {
             return match (&entry.body, &entry.body_file, &entry.form, &entry.multipart) {
-                (None, None, None, None) => Ok(Some(Self::File(decoded(text)?, "application/octet-stream"))),
+                (None, None, None, None) => {
+                    Ok(Some(Self::Bytes(Contents::of_base64(text, setting)?, "application/octet-stream")))
+                }
                 _ => Err(Fault::at(text, "a request with `body_base64` has no other body")),
             };
         }
@@ -61,7 +113,7 @@ impl Body {
             (None, None, None, None) => return Ok(None),
             (Some(text), None, None, None) => Self::Text(names.template(text)?),
             (None, Some(file), None, None) => {
-                Self::File(read(file, setting)?, media_type(file.get_ref().as_ref()))
+                Self::Bytes(Contents::of_file(file, setting)?, media_type(file.get_ref().as_ref()))
             }
             (None, None, Some(fields), None) => {
                 let mut fields = Vec::from_iter(fields);
@@ -88,13 +140,10 @@ impl Body {
     pub(super) fn templates(&self) -> Vec<&Template> {
         match self {
             Self::Text(text) => vec![text],
-            Self::File(..) => Vec::new(),
+            Self::Bytes(contents, _) => contents.templates().collect(),
             Self::Form { fields, .. } => fields.iter().flatten().collect(),
             Self::Multipart(parts) => {
-                let texts = parts.iter().filter_map(|part| match &part.contents {
-                    Contents::Text(text) => Some(text),
-                    Contents::File(_) => None,
-                });
+                let texts = parts.iter().flat_map(|part| part.contents.templates());
                 texts.chain(parts.iter().map(|part| &part.name)).collect()
             }
         }
@@ -121,7 +170,7 @@ impl Body {
             Self::Text(text) => {
                 (written(text, place(content_type)).into_bytes().into(), "application/json".into())
             }
-            Self::File(bytes, media_type) => (bytes.into(), (*media_type).into()),
+            Self::Bytes(contents, media_type) => (contents.bytes(written), (*media_type).into()),
             Self::Form { fields, is_recorded } => {
                 let set = if *is_recorded { ENCODED_BY_BROWSERS } else { ENCODED };
                 let mut encoded = |text| {
@@ -136,10 +185,7 @@ impl Body {
                     let name = written(name, Place::Plain);
                     let usual = || PartHead::new(&name, filename.as_deref(), content_type.as_deref());
                     let head = &head.clone().unwrap_or_else(usual);
-                    match contents {
-                        Contents::Text(text) => body.add(head, written(text, Place::Plain).as_bytes()),
-                        Contents::File(bytes) => body.add(head, bytes),
-                    }
+                    body.add(head, &contents.bytes(&mut written));
                 }
                 (body.finish().into(), Multipart::content_type().into())
             }
@@ -164,10 +210,10 @@ fn place(content_type: Option<&str>) -> Place {
 
 fn part(part: &file::Part, name: Template, setting: &Setting<'_>) -> Result<Part, Fault> {
     let (contents, own_name) = match (&part.value, &part.file, &part.base64) {
-        (None, None, Some(text)) => (Contents::File(decoded(text)?), None),
-        (Some(value), None, None) => (Contents::Text(setting.names.template(value)?), None),
+        (None, None, Some(text)) => (Contents::of_base64(text, setting)?, None),
+        (Some(value), None, None) => (Contents(vec![Piece::Text(setting.names.template(value)?)]), None),
         (None, Some(file), None) => {
-            (Contents::File(read(file, setting)?), Path::new(file.get_ref()).file_name())
+            (Contents::of_file(file, setting)?, Path::new(file.get_ref()).file_name())
         }
         _ => {
             return Err(Fault::at(
@@ -189,15 +235,4 @@ fn part(part: &file::Part, name: Template, setting: &Setting<'_>) -> Result<Part
 fn head(lines: &Spanned<String>) -> Result<PartHead, Fault> {
     PartHead::of_lines(lines.get_ref())
         .ok_or_else(|| Fault::at(lines, "each line of a `head` is `Name: value`"))
-}
-
-fn decoded(text: &Spanned<String>) -> Result<Vec<u8>, Fault> {
-    let bytes = data_encoding::BASE64_MIME.decode(text.get_ref().as_bytes());
-    bytes.map_err(|error| Fault::at(text, format!("this is not Base64: {error}")))
-}
-
-fn read(name: &Spanned<String>, setting: &Setting<'_>) -> Result<Vec<u8>, Fault> {
-    let path = setting.folder.join(name.get_ref());
-    read_body(File::open(&path))
-        .map_err(|error| Fault::at(name, format!("cannot read {}: {error}", path.display())))
 }

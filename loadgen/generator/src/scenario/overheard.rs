@@ -16,6 +16,7 @@ pub struct Capture {
     /// Of each chunk, its port and its Unix time in milliseconds.
     places: Vec<(u16, u64)>,
     ports: Vec<u16>,
+    known_secrets: Vec<String>,
 }
 
 /// The visit that a [`Capture`] holds.
@@ -32,6 +33,12 @@ impl Capture {
     /// The first port is that of the target.
     pub fn new(ports: Vec<u16>) -> Self {
         Capture { ports, ..Capture::default() }
+    }
+
+    /// Names secrets that the system has, so that they are found in bodies that are no text.
+    #[doc(hidden)]
+    pub fn look_for(&mut self, secrets: impl Iterator<Item = String>) {
+        self.known_secrets.extend(secrets);
     }
 
     /// Adds the next bytes of a connection. Without any, that side has closed it.
@@ -60,7 +67,7 @@ impl Capture {
     /// # Errors
     /// If it has no request that is kept.
     pub fn visit(&self, links: &MissingLinks) -> Result<Recorded, LoadError> {
-        let replay = Replay::of_traffic(traffic(&self.chunks, Some(self)), links);
+        let replay = Replay::of_a_visit(traffic(&self.chunks, Some(self)), links, &self.known_secrets);
         let Replay { text, mut provenance } =
             replay.map_err(|error| LoadError::Scenario(error.to_string()))?;
         provenance.values.retain(|name, _| text.contains(&format!("${{env:{name}}}")));

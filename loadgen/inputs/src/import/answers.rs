@@ -15,6 +15,8 @@ const IDS: [&str; 5] = ["/id", "/ref", "/requestId", "/request_id", "/invocation
 const MOST_AHEAD: usize = 64;
 /// What comes later than this after a part of an answer is news, unless the client has waited for it.
 const LONGEST_GAP_MS: i64 = 1000;
+/// Messages that follow each other more closely were sent together.
+const BURST_MS: i64 = 5;
 
 /// An event of Socket.IO that asks for an acknowledgement, with its namespace and its number.
 static ASKS: LazyLock<Regex> =
@@ -86,19 +88,30 @@ impl<'a> Dialogue<'a> {
         }
         // Only the last part says that all is done, but a value can be taken from the answer alone.
         let last = parts.last().copied().unwrap_or(first);
+        let is_used = |word: &str| {
+            later.iter().any(|next| is_sent(next) && values(data(next)).any(|other| other == word))
+        };
         let gives_a_value = |part: &&'a Value| {
             let is_new =
                 |word: &&str| ![sent, data(last)].iter().any(|text| values(text).any(|other| other == *word));
-            let is_used = |word: &str| {
-                later.iter().any(|next| is_sent(next) && values(data(next)).any(|other| other == word))
-            };
             values(data(part)).filter(is_new).any(|word| is_token(word) || is_used(word))
         };
+        if parts.is_empty() && !values(data(first)).any(is_used) && is_progress(first, &replies, until_ms) {
+            return None;
+        }
         let own = parts.iter().copied().rfind(gives_a_value).unwrap_or(last);
         // A plain word may be data, so it is asked for only where other messages have come before it.
         let is_telling = |kind: &&str| kind.contains('"') || !std::ptr::eq(own, replies[0]);
         Some((own, self.kind(own).filter(is_telling).map(|kind| Sign::Words(kind.into()))))
     }
+}
+
+/// Whether the `first` of the replies is followed by others that differ only in numbers. It says that the work has begun,
+/// and nothing tells the one that ends it.
+fn is_progress(first: &Value, replies: &[&Value], until_ms: i64) -> bool {
+    let words = |message: &Value| data(message).replace(|letter: char| letter.is_ascii_digit(), "");
+    let is_later = |message: &Value| (time_ms(first) + BURST_MS..=until_ms).contains(&time_ms(message));
+    replies.iter().any(|message| is_later(message) && words(message) == words(first))
 }
 
 fn keys_with_several_words<'a>(messages: &[&'a Value]) -> impl Iterator<Item = &'a str> + use<'a> {

@@ -1,9 +1,9 @@
 //! The requests of a draft, and the TOML that they are written as.
 
+use super::binary::Binary;
 use super::headers::Orders;
 use super::text::Text;
 use chrono::{DateTime, Datelike};
-use data_encoding::BASE64;
 use http::{HeaderName, HeaderValue};
 use serde_json::Value;
 use std::collections::{BTreeMap, BTreeSet};
@@ -127,7 +127,7 @@ pub(super) enum Body {
     Form(Vec<(String, Text)>),
     Multipart(Vec<Part>),
     File(String),
-    Bytes(Vec<u8>),
+    Bytes(Binary),
 }
 
 /// A part of a multipart body, which has a value, a file or bytes.
@@ -136,7 +136,7 @@ pub(super) struct Part<Value = Text> {
     pub(super) name: String,
     pub(super) value: Option<Value>,
     pub(super) file: Option<String>,
-    pub(super) bytes: Option<Vec<u8>>,
+    pub(super) bytes: Option<Binary>,
     pub(super) filename: Option<String>,
     pub(super) content_type: Option<String>,
     /// Its headers as they were, if they say more than the other fields do.
@@ -179,10 +179,22 @@ impl Step {
         match &mut self.body {
             Some(Body::Text(text)) => all.push(text),
             Some(Body::Form(fields)) => all.extend(fields.iter_mut().map(|(_, value)| value)),
-            Some(Body::Multipart(parts)) => all.extend(parts.iter_mut().flat_map(|part| &mut part.value)),
-            Some(Body::File(_) | Body::Bytes(_)) | None => {}
+            Some(Body::Multipart(parts)) => all.extend(parts.iter_mut().filter_map(|part| {
+                part.value.as_mut().or(part.bytes.as_mut().map(|Binary(letters)| letters))
+            })),
+            Some(Body::Bytes(Binary(letters))) => all.push(letters),
+            Some(Body::File(_)) | None => {}
         }
         all
+    }
+
+    /// Its bodies that are no text.
+    pub(super) fn binaries(&mut self) -> Vec<&mut Binary> {
+        match &mut self.body {
+            Some(Body::Bytes(bytes)) => vec![bytes],
+            Some(Body::Multipart(parts)) => parts.iter_mut().flat_map(|part| &mut part.bytes).collect(),
+            _ => Vec::new(),
+        }
     }
 
     fn lines(&self, shared: &BTreeMap<&str, &Text>, orders: &Orders<'_>) -> Vec<String> {
@@ -216,7 +228,7 @@ impl Step {
         };
         match &self.body {
             Some(Body::Text(text)) => lines.push(format!("body = {}", quoted(text))),
-            Some(Body::Bytes(bytes)) => lines.push(format!("body_base64 = \"{}\"", BASE64.encode(bytes))),
+            Some(Body::Bytes(bytes)) => lines.push(format!("body_base64 = \"{bytes}\"")),
             Some(Body::File(file)) => lines.push(format!("body_file = {}", quoted(file))),
             Some(Body::Form(fields)) => {
                 lines.extend(
@@ -283,7 +295,7 @@ impl Part {
             ("name", Some(name)),
             ("value", self.value.as_ref().map(Text::to_string).as_ref()),
             ("file", self.file.as_ref()),
-            ("base64", self.bytes.as_ref().map(|bytes| BASE64.encode(bytes)).as_ref()),
+            ("base64", self.bytes.as_ref().map(Binary::to_string).as_ref()),
             ("filename", self.filename.as_ref()),
             ("content_type", self.content_type.as_ref()),
             ("head", self.head.as_ref()),

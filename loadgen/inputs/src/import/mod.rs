@@ -21,6 +21,7 @@
 mod answers;
 mod assets;
 mod attachments;
+mod binary;
 mod curl;
 mod draft;
 mod error;

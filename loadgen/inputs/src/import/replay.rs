@@ -90,7 +90,13 @@ impl Replay {
 
     /// From what a browser or a test suite has sent.
     pub fn of_traffic(traffic: Traffic, links: &MissingLinks) -> Result<Self, ImportError> {
-        Ok(Self::new(traffic::draft(traffic, links)?, None, &BTreeMap::new()))
+        Self::of_a_visit(traffic, links, &[])
+    }
+
+    /// The same with secrets that are `known` from elsewhere. No name tells them in a body that is no text.
+    #[doc(hidden)]
+    pub fn of_a_visit(traffic: Traffic, links: &MissingLinks, known: &[String]) -> Result<Self, ImportError> {
+        Ok(Self::new(traffic::draft(traffic, links, known)?, None, &BTreeMap::new()))
     }
 
     fn new(mut draft: Draft, folder: Option<&Path>, variables: &BTreeMap<String, String>) -> Self {
@@ -119,7 +125,7 @@ fn replace_missing_files(draft: &mut Draft, folder: Option<&Path>) {
         folder.is_none_or(|folder| !folder.join(file).is_file()).then(|| {
             missing.insert(file.to_owned());
             let is_image = media_type.unwrap_or(crate::media_type(Path::new(file))).starts_with("image/");
-            if is_image { PNG.to_vec() } else { b"An uploaded file.\n".to_vec() }
+            if is_image { PNG } else { b"An uploaded file.\n" }.to_vec().into()
         })
     };
     for body in draft.steps.iter_mut().filter_map(|step| step.body.as_mut()) {

@@ -1,5 +1,6 @@
 //! Which values are secrets, and the environment variables that stand for them.
 
+use super::binary::{Binary, as_letters};
 use super::draft::{Names, identifier};
 use super::text::{Text, component, json_escaped};
 use regex::Regex;
@@ -29,6 +30,8 @@ pub(super) struct Secrets {
     places: BTreeMap<String, String>,
     /// The placeholder for each text that stands in for one.
     markers: BTreeMap<String, String>,
+    /// Those of the system, which need not occur in the requests.
+    pub(super) known: Vec<String>,
 }
 
 impl Secrets {
@@ -71,6 +74,17 @@ impl Secrets {
             variable
         });
         Text::placeholder(format!("env:{variable}"))
+    }
+
+    /// Hides those that the system or the other requests have, in a body that is no text.
+    pub(super) fn scrub_bytes(&mut self, Binary(letters): &mut Binary) {
+        let mut all = Vec::from_iter(
+            self.by_value.keys().filter(|value| is_distinct(value)).chain(&self.known).cloned(),
+        );
+        all.sort_by_key(|value| std::cmp::Reverse(value.len()));
+        for value in all {
+            letters.replace(&as_letters(value.as_bytes()), || self.hide("secret", "a binary body", &value));
+        }
     }
 
     /// Hides tokens, the shell's variables, and known secrets wherever else they occur.

@@ -66,7 +66,7 @@ impl Text {
     }
 
     /// Replaces each occurrence of `wanted` in the literal text.
-    pub(super) fn replace(&mut self, wanted: &str, by: impl Fn() -> Self) {
+    pub(super) fn replace(&mut self, wanted: &str, mut by: impl FnMut() -> Self) {
         if self.0.iter().any(|part| matches!(part, Part::Literal(text) if text.contains(wanted))) {
             *self = self.map(|literal| {
                 let pieces = literal.split(wanted).map(Self::from);

@@ -28,9 +28,10 @@ impl Traffic {
 pub(super) fn draft(
     Traffic { entries, incomplete, beyond_the_limit, foreign, ports }: Traffic,
     links: &MissingLinks,
+    known: &[String],
 ) -> Result<Draft, ImportError> {
     let mut recording = har::recording(&entries, &Selection::default(), Purpose::Replay)?;
-    recording.shows_cookies = true;
+    (recording.shows_cookies, recording.secrets.known) = (true, known.to_vec());
     recording.exchanges.iter_mut().filter(|_| ports.is_empty()).for_each(|it| it.span_ms = None);
     let classes = [
         ("connections with something other than plain HTTP/1.1".to_owned(), foreign),

@@ -247,7 +247,7 @@ impl Stack {
             let text =
                 read_small(&file).ok().filter(|text| text.len() <= LONGEST_COPY && !text.contains('\0'));
             if let Some(text) = text.filter(|text| self.disagrees(part, &place, text)) {
-                disk.files.insert(escaped(&place), escaped(&self.stand_ins.in_file(&text)));
+                disk.files.insert(escaped(&place), escaped(&self.stand_ins.in_file(&place, &text)));
                 let file = normalized(&file);
                 let note = format!(
                     "{place} of {} is a copy of {}, with stand-ins for its secrets",

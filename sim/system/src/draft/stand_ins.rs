@@ -8,6 +8,8 @@ use std::ops::Range;
 /// Each is looked for in every text.
 const MOST_REMEMBERED: usize = 1000;
 const GENERATED_BYTES: usize = 20;
+/// The endings of languages in which a text needs quotes, unlike in a shell.
+const PROGRAMS: &str = ".py .js .mjs .cjs .ts .rb .php .pl .lua .exs .groovy";
 
 /// Remembers what it has replaced.
 #[derive(Default)]
@@ -33,6 +35,14 @@ fn generated(text: &str) -> Vec<Range<usize>> {
     let start = |run: &str| run.as_ptr().addr() - text.as_ptr().addr();
     let found = runs.filter(|run| run.len() >= GENERATED_BYTES && is_mixed(run));
     found.map(|run| start(run)..start(run) + run.len()).collect()
+}
+
+/// Whether a place of one line in a program is in no string and in no comment.
+fn is_code(text: &str, place: &Range<usize>) -> bool {
+    let before = text[..place.start].rsplit('\n').next().unwrap_or_default();
+    let is_quoted = ['"', '\'', '`'].into_iter().any(|quote| before.matches(quote).count() % 2 == 1);
+    let is_a_comment = before.contains('#') || before.contains("//");
+    !is_quoted && !is_a_comment && !text[place.clone()].contains('\n')
 }
 
 impl StandIns {
@@ -102,8 +112,12 @@ impl StandIns {
         self.at(value, [in_value(name, value), generated(value)].concat())
     }
 
-    pub(super) fn in_file(&mut self, text: &str) -> String {
-        self.at(text, [find::in_text(text), generated(text), self.known_in(text)].concat())
+    /// In a program, what stands outside its strings and comments is code, whatever name it is assigned to.
+    pub(super) fn in_file(&mut self, path: &str, text: &str) -> String {
+        let is_a_program = PROGRAMS.split(' ').any(|ending| path.ends_with(ending));
+        let mut places = [find::in_text(text), generated(text), self.known_in(text)].concat();
+        places.retain(|place| !is_a_program || !is_code(text, place));
+        self.at(text, [places, self.repeated_in(text)].concat())
     }
 
     /// Where a text has secrets that were replaced elsewhere, and that cannot be anything else.
@@ -126,5 +140,21 @@ impl StandIns {
         for name in names.filter(|name| is_distinct(name)) {
             self.forgotten.extend(self.replaced.take(name));
         }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn the_copy_of_a_program_keeps_its_code() {
+        let code = "password = read_password()\nconnect(secret=config.secret)\ncreateServerWithOptions2()\n";
+        let copy =
+            StandIns::default().in_file("/app/seed.py", &format!("{code}api_key = 'Velvet-otter-77'\n"));
+        assert!(copy.starts_with(code) && !copy.contains("Velvet"), "{copy}");
+        assert!(
+            !StandIns::default().in_file("/app/seed.sh", "password=Velvet-otter-77\n").contains("Velvet")
+        );
     }
 }

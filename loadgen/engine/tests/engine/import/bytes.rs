@@ -157,6 +157,35 @@ fn a_reply_without_a_length_has_ended_only_if_its_server_has_closed_first() {
 }
 
 #[test]
+fn a_known_secret_in_a_binary_body_becomes_a_variable_and_is_sent_as_it_was() {
+    let secret = "Velvet ötter 77";
+    let packed = [b"\x81\xa2pw\xb0", secret.as_bytes(), b"\xc3"].concat();
+    let head = format!("--{BOUNDARY}\r\nContent-Disposition: form-data; name=\"a\"\r\n\r\n");
+    let form = [head.as_bytes(), &packed, format!("\r\n--{BOUNDARY}--\r\n").as_bytes()].concat();
+    for (media_type, body) in [
+        ("application/msgpack".to_owned(), packed),
+        (format!("multipart/form-data; boundary={BOUNDARY}"), form),
+    ] {
+        let headers = [
+            ("host", "localhost".to_owned()),
+            ("content-type", media_type),
+            ("content-length", body.len().to_string()),
+        ];
+        let headers = headers.map(|(name, value)| (name.to_owned(), value.into_bytes())).into();
+        let request = Request { line: "POST /login".into(), headers, body };
+        let mut capture = Capture::new(vec![80]);
+        capture.look_for([secret.to_owned(), "not sent at all".to_owned()].into_iter());
+        capture.add((0, 80), true, request.bytes(), 0);
+        capture.add((0, 80), false, REPLY.to_vec(), 1);
+        let visit = capture.visit(&Default::default()).unwrap();
+        assert!(visit.text.contains("\"gaJwd7A=${env:SECRET}ww==\""), "{}", visit.text);
+        assert_eq!(visit.secrets, [("SECRET".to_owned(), secret.to_owned())].into());
+        let script = super::replay::read(&visit.text, &[("SECRET", secret)]).unwrap();
+        assert_eq!(replayed(&script, 1), [request]);
+    }
+}
+
+#[test]
 fn a_body_may_be_in_a_file_directly_beside_its_har_file() {
     let folder = tempfile::tempdir().unwrap();
     std::fs::write(folder.path().join("0a1b.json"), r#"{"text":"milk"}"#).unwrap();

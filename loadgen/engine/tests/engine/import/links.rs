@@ -243,6 +243,46 @@ fn a_message_waits_for_the_kind_of_answer_that_was_recorded() {
 }
 
 #[test]
+fn no_report_of_progress_is_taken_for_the_answer() {
+    for (said, is_answered) in [
+        ("0>export 0.1<done:33 0.2<done:66 0.3<done:100", false),
+        (r#"0>{"do":"export"} 0<{"rows":10} 2<{"rows":20}"#, false),
+        ("0>export 0.1<done:33 0.2<done:66 0.3<saved", true),
+        ("0>list 0<row:1 0<row:2 0<row:3", true),
+        (r#"0>{"say":"hi"} 0<{"said":"hi"} 2<{"said":"hello"}"#, true),
+    ] {
+        assert_eq!(
+            steps_of_a_socket(&format!("0<hello {said}"))[1]["headers"]["prefer"].is_null(),
+            is_answered,
+            "{said}"
+        );
+    }
+}
+
+#[test]
+fn a_step_of_socket_io_is_named_after_its_event() {
+    let steps = steps_of_a_socket(r#"0>42/shop,7["cart:add",1] 0<43/shop,7[]"#);
+    assert_eq!(steps[1]["name"], "POST /live (cart:add)");
+}
+
+#[test]
+fn a_token_among_the_subprotocols_is_hidden_and_their_names_stay() {
+    for offer in
+        ["chat,Kx93hQ7b", "access_token, walnut", "Bearer, Kx93hQ7b", "auth.Kx93hQ7b.v2, actioncable-v1-json"]
+    {
+        let request =
+            format!("GET wss://shop.example/live\nupgrade: websocket\nsec-websocket-protocol: {offer}");
+        let mut socket = entry(0, &request, "101");
+        socket["_webSocketMessages"] = json!([{"type": "send", "data": "add", "time": 1}]);
+        let hidden = ["auth.Kx93hQ7b.v2", "Kx93hQ7b", "walnut"]
+            .iter()
+            .fold(offer.to_owned(), |text, token| text.replace(token, "${env:TOKEN}"));
+        let text = draft(&[socket]);
+        assert!(text.contains(&format!("\"{hidden}\"")), "{text}");
+    }
+}
+
+#[test]
 fn a_secret_in_a_binary_message_is_hidden_if_that_is_a_text() {
     let mut socket = entry(0, "GET wss://shop.example/live\nupgrade: websocket", "101");
     let sent = "eyJwYXNzd29yZCI6Imh1bnRlci0yMiJ9";

@@ -177,6 +177,7 @@ impl Recording {
         for (step, pair) in steps.iter_mut().zip(exchanges.windows(2)) {
             step.think_ms = sequence::think_ms(&pair[0], &pair[1]).unwrap_or(0);
         }
+        steps.iter_mut().flat_map(Step::binaries).for_each(|binary| secrets.scrub_bytes(binary));
         let mut texts: Vec<_> = steps.iter_mut().flat_map(Step::texts).collect();
         secrets.scrub(&mut texts);
         let variables = secrets.used_in(&texts);

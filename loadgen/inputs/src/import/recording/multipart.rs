@@ -89,7 +89,7 @@ impl Part<String> {
     ) -> Self {
         let (value, bytes) = match String::from_utf8(bytes) {
             Ok(text) => (Some(text), None),
-            Err(error) => (None, Some(error.into_bytes())),
+            Err(error) => (None, Some(error.into_bytes().into())),
         };
         let (filename, content_type) = (filename.map(str::to_owned), content_type.map(str::to_owned));
         Self { name: name.to_owned(), value, file: None, bytes, filename, content_type, head: None }

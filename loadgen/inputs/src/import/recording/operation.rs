@@ -1,7 +1,9 @@
 //! What a request does, where one URL serves many operations.
 
 use super::{Exchange, Payload};
+use regex::Regex;
 use serde_json::Value;
+use std::sync::LazyLock;
 use url::Url;
 
 /// The parameters by which a front controller or an RPC server chooses its code.
@@ -19,15 +21,22 @@ const ROUTING: [&str; 11] = [
     "method",
 ];
 
+/// Its name follows the namespace and the number of its acknowledgement.
+static EVENT: LazyLock<Regex> =
+    LazyLock::new(|| Regex::new(r#"^42(?:/[^,]*,)?\d*\["([A-Za-z_:./ -]{1,48})""#).expect("a valid pattern"));
+
 /// A value that is no data of the user's, and no token.
 fn is_a_name(value: &str) -> bool {
     (1..=48).contains(&value.len())
         && value.bytes().all(|it| it.is_ascii_alphabetic() || b"_-./".contains(&it))
 }
 
-/// Such as `["TaskController", "save"]`, from the query, a form or JSON.
-pub(super) fn operation(Exchange { url, body, .. }: &Exchange) -> Vec<String> {
+/// Such as `["TaskController", "save"]`, from the query, a form, JSON, or an event of Socket.IO.
+pub(super) fn operation(Exchange { url, body, message, .. }: &Exchange) -> Vec<String> {
     let text = if let Some(Payload::Text(text)) = body { text.as_str() } else { "" };
+    if let Some(event) = EVENT.captures(text).filter(|_| message.is_some()) {
+        return vec![event[1].to_owned()];
+    }
     let pairs = |url: &Url| Vec::from_iter(url.query_pairs().into_owned());
     let mut fields = pairs(url);
     if let Ok(json) = serde_json::from_str::<Value>(text) {

@@ -21,6 +21,9 @@ const KEY_MAX: usize = 256;
 /// A shorter `code` is that of a country, a product or a discount.
 const CODE_MIN: usize = 16;
 
+/// A shorter word with digits or capitals is a version, such as `mqttv31`.
+const ODD_WORD_MIN: usize = 8;
+
 /// Words in a path segment after which a token grants access.
 const GRANTS: [&str; 6] = ["reset", "invit", "verif", "confirm", "activat", "token"];
 /// Words in the name of a field that repeats a password.
@@ -70,6 +73,13 @@ fn is_a_remote_call(body: &str) -> bool {
     let is_a_call =
         |it: Value| it["jsonrpc"].is_string() || it["method"].is_string() && it["params"].is_array();
     body.contains("\"method\"") && serde_json::from_str(body).is_ok_and(is_a_call)
+}
+
+/// Unlike the name of a protocol, such as `actioncable-v1-json`, whose words are plain or short.
+fn is_drawn(value: &str) -> bool {
+    let is_odd =
+        |word: &str| word.len() >= ODD_WORD_MIN && !word.bytes().skip(1).all(|it| it.is_ascii_lowercase());
+    value.split(|letter: char| !letter.is_ascii_alphanumeric()).any(is_odd)
 }
 
 fn is_a_grant(before: &str, segment: &str) -> bool {
@@ -324,25 +334,32 @@ impl Values<'_> {
                 let secret = of_a_login.unwrap_or_else(|| self.secret(variable, &place, secret.trim()));
                 Text::from(scheme).then(" ").then(secret)
             }
-            // A browser cannot set `authorization` for a socket.
-            None if lower == "sec-websocket-protocol" => {
-                let item = |it: &str| {
-                    if is_token(it) && it.len() > 24 {
-                        self.secret("token", "a subprotocol", it)
-                    } else {
-                        it.into()
-                    }
-                };
-                Text::join(value.split(',').map(str::trim).map(item), ", ")
-            }
+            None if lower == "sec-websocket-protocol" => self.subprotocols(value),
             None => self.nested(&lower, value),
         }
+    }
+
+    /// A browser cannot set `authorization` for a socket, so a token may stand among these, often after a name for it.
+    fn subprotocols(&mut self, all: &str) -> Text {
+        let (mut text, mut before) = (Text::default(), "");
+        for piece in all.split_inclusive([',', ' ']) {
+            let item = piece.trim_end_matches([',', ' ']);
+            let is_named = is_secret(before) || before.eq_ignore_ascii_case("bearer");
+            text.push(match item {
+                "" => Text::default(),
+                _ if is_named || is_drawn(item) => self.secret("token", "a subprotocol", item),
+                _ => self.other(item),
+            });
+            text.push(&piece[item.len()..]);
+            before = if item.is_empty() { before } else { item };
+        }
+        text
     }
 
     fn body(&mut self, payload: &Payload, content_type: &str) -> Body {
         let text = match payload {
             Payload::File(file) => return Body::File(file.clone()),
-            Payload::Bytes(bytes) => return Body::Bytes(bytes.clone()),
+            Payload::Bytes(bytes) => return Body::Bytes(bytes.clone().into()),
             Payload::Multipart(parts) => return self.multipart(parts),
             Payload::Text(text) => text,
         };

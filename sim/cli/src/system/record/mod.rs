@@ -82,7 +82,8 @@ impl Record {
         self.check_the_places(&file, [&path, &secrets_file])?;
         let stand_ins = StandIns::find(&file.with_file_name(""), &text);
         let scenario = SystemScenario::new(stand_ins.read_the_system(&file)?);
-        let (capture, trouble) = session::serve(&scenario, self.port, &self.command)?;
+        let (mut capture, trouble) = session::serve(&scenario, self.port, &self.command)?;
+        capture.look_for(stand_ins.distinct().map(|(_, secret)| secret.clone()));
         let Recorded { text: draft, secrets, recheck } = capture
             .visit(&Default::default())
             .map_err(|error| anyhow!(trouble.clone().unwrap_or(format!("nothing was recorded: {error}"))))?;
