@@ -187,6 +187,9 @@ pub(crate) struct Observation {
     pub(crate) later_shapes: BTreeSet<String>,
     /// The databases of SQLite whose journals are there after a power loss.
     pub(crate) hot_journals: Vec<String>,
+    /// The values that reads have given to other reads, by their numbers.
+    #[serde(default)]
+    pub(crate) links: BTreeMap<usize, String>,
     pub(crate) state: State,
     /// What the repeated reads have shown, round by round.
     pub(crate) rereads: Vec<State>,

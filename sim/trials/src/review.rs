@@ -240,7 +240,7 @@ impl Rehearsal {
         let givers = self.profiles[read].needs.iter().filter_map(first_giver);
         givers
             .filter_map(
-                |giver| if self.can_be_reread(giver) { self.command_behind(giver) } else { Some(giver) },
+                |giver| if self.profiles[giver].shows { self.command_behind(giver) } else { Some(giver) },
             )
             .max()
     }

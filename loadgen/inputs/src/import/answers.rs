@@ -111,7 +111,9 @@ impl<'a> Dialogue<'a> {
 fn is_progress(first: &Value, replies: &[&Value], until_ms: i64) -> bool {
     let words = |message: &Value| data(message).replace(|letter: char| letter.is_ascii_digit(), "");
     let is_later = |message: &Value| (time_ms(first) + BURST_MS..=until_ms).contains(&time_ms(message));
-    replies.iter().any(|message| is_later(message) && words(message) == words(first))
+    let alike = replies.iter().filter(|message| is_later(message) && words(message) == words(first));
+    // A single one may be a broadcast.
+    BTreeSet::from_iter(alike.map(|message| data(message))).len() > 1
 }
 
 fn keys_with_several_words<'a>(messages: &[&'a Value]) -> impl Iterator<Item = &'a str> + use<'a> {

@@ -37,12 +37,19 @@ fn generated(text: &str) -> Vec<Range<usize>> {
     found.map(|run| start(run)..start(run) + run.len()).collect()
 }
 
-/// Whether a place of one line in a program is in no string and in no comment.
+/// Whether a place in a program is a call or a variable. A string may have begun on an earlier line, so to be outside the
+/// quotes of its own line is not enough.
 fn is_code(text: &str, place: &Range<usize>) -> bool {
     let before = text[..place.start].rsplit('\n').next().unwrap_or_default();
     let is_quoted = ['"', '\'', '`'].into_iter().any(|quote| before.matches(quote).count() % 2 == 1);
-    let is_a_comment = before.contains('#') || before.contains("//");
-    !is_quoted && !is_a_comment && !text[place.clone()].contains('\n')
+    let (value, is_of_a_name) =
+        (&text[place.clone()], |letter: char| letter.is_alphanumeric() || letter == '_');
+    let (name, rest) =
+        text[place.start..].split_at(value.find(|it| !is_of_a_name(it)).unwrap_or(value.len()));
+    let is_an_expression =
+        rest.starts_with(['(', '[', '.', ' ']) && name.len() < value.len() || rest.starts_with('(');
+    let is_a_variable = text.split(|it| !is_of_a_name(it)).filter(|word| *word == name).count() > 1;
+    !is_quoted && name.starts_with(|first: char| !first.is_numeric()) && (is_an_expression || is_a_variable)
 }
 
 impl StandIns {
@@ -112,7 +119,7 @@ impl StandIns {
         self.at(value, [in_value(name, value), generated(value)].concat())
     }
 
-    /// In a program, what stands outside its strings and comments is code, whatever name it is assigned to.
+    /// In a program, a call or a variable is no secret, whatever name it is assigned to.
     pub(super) fn in_file(&mut self, path: &str, text: &str) -> String {
         let is_a_program = PROGRAMS.split(' ').any(|ending| path.ends_with(ending));
         let mut places = [find::in_text(text), generated(text), self.known_in(text)].concat();
@@ -152,6 +159,9 @@ mod tests {
         let code = "password = read_password()\nconnect(secret=config.secret)\ncreateServerWithOptions2()\n";
         let copy =
             StandIns::default().in_file("/app/seed.py", &format!("{code}api_key = 'Velvet-otter-77'\n"));
+        let settings =
+            StandIns::default().in_file("/app/seed.py", "INI = \"\"\"\npassword=Velvet-otter-77\n\"\"\"\n");
+        assert!(!settings.contains("Velvet"), "{settings}");
         assert!(copy.starts_with(code) && !copy.contains("Velvet"), "{copy}");
         assert!(
             !StandIns::default().in_file("/app/seed.sh", "password=Velvet-otter-77\n").contains("Velvet")

@@ -113,7 +113,7 @@ pub(super) fn cast(all: &mut Rehearsal, answers: &[(Answer, Walk)]) {
         .as_ref()
         .filter(|it| it.refusal.is_explicit())
         .and_then(|it| it.login.last().copied());
-    let mut is_bookkeeping_tried = false;
+    let mut tried = BTreeSet::new();
     for (number, (answer, _)) in answers.iter().enumerate() {
         let profile = &all.profiles[number];
         let is_same_as = |login: usize| {
@@ -137,7 +137,9 @@ pub(super) fn cast(all: &mut Rehearsal, answers: &[(Answer, Walk)]) {
             }
             _ => all.bookkeeping.contains(it),
         });
-        if effect == Effect::None && keeps_rows && !std::mem::replace(&mut is_bookkeeping_tried, true) {
+        // A file does not tell which of its parts a page changes, so each route gets that trial.
+        let is_in_a_file = !all.has_stores();
+        if effect == Effect::None && keeps_rows && tried.insert(is_in_a_file.then(|| route(profile))) {
             (effect, shows) = (Effect::Unknown, true);
         }
         (all.profiles[number].effect, all.profiles[number].shows) = (effect, shows);
@@ -161,6 +163,11 @@ pub(super) fn cast(all: &mut Rehearsal, answers: &[(Answer, Walk)]) {
     }
 }
 
+/// The visit may load one page several times, and for several ids.
+fn route(page: &StepProfile) -> String {
+    without_numbers(page.name.split(" #").next().unwrap_or_default())
+}
+
 /// Beside a database, the files that many pages write are sessions, logs and compiled templates. A directory to which only
 /// one page writes may hold that page's data.
 fn writes_only_what_pages_do(all: &Rehearsal, page: &StepProfile) -> bool {
@@ -176,8 +183,6 @@ fn writes_only_what_pages_do(all: &Rehearsal, page: &StepProfile) -> bool {
     let of = |profile| BTreeSet::from_iter(all.data_changes(profile).filter_map(directory));
     let pages = all.profiles.iter().filter(|it| it.is_safe).map(|it| (it, of(it)));
     let pages = Vec::from_iter(pages.filter(|it| !it.1.is_empty()));
-    // The visit may load one page several times, and for several ids.
-    let route = |profile: &StepProfile| without_numbers(profile.name.split(" #").next().unwrap_or_default());
     let is_shared = |own: &str| pages.iter().any(|it| it.1.contains(own) && route(it.0) != route(page));
     let mut stored = all.profiles.iter().filter(|it| !it.is_safe).flat_map(|it| all.data_changes(it));
     pages.len() >= MANY_PAGES
@@ -258,6 +263,24 @@ mod tests {
             leave_out(&mut all, &vec![Default::default(); 4], &Footprint::new());
             assert!(all.bookkeeping.is_empty(), "{is_safe}, {status}");
         }
+    }
+
+    #[test]
+    fn each_route_is_tried_once_if_most_pages_change_the_only_data_file() {
+        let page = |name: &str| StepProfile {
+            name: name.into(),
+            is_safe: true,
+            status: Some(200),
+            changes: [(Asset::File(WEB, "/data/all".into()), Touch::Updated(String::new()))].into(),
+            ..StepProfile::default()
+        };
+        let profiles = ["GET /", "GET /about", "GET /like/1", "GET /like/2"].map(page).into();
+        let mut all = Rehearsal { profiles, ..Rehearsal::default() };
+        cast(&mut all, &vec![Default::default(); 4]);
+        assert_eq!(
+            Vec::from_iter(all.profiles.iter().map(StepProfile::may_write)),
+            [true, true, true, false]
+        );
     }
 
     #[test]

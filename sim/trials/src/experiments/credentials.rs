@@ -146,8 +146,11 @@ impl<L: Lab> Inquiry<'_, L> {
     /// that makes that data again. So it may change only what the last step does too, such as a log.
     async fn has_logged_out(&self, known: &Credentials, login: &[usize]) -> bool {
         let mut changes = login.iter().flat_map(|it| self.all.data_changes(&self.all.profiles[*it]));
-        changes.all(|it| self.all.profiles.last().is_some_and(|last| last.changes.contains(it)))
-            && known.refusal.fits(&self.send(known.probe, self.last).await)
+        // The first request creates what later ones update.
+        let is_bookkeeping = |asset| self.all.bookkeeping.iter().any(|(own, _)| own == asset);
+        changes.all(|it| {
+            is_bookkeeping(&it.0) || self.all.profiles.last().is_some_and(|last| last.changes.contains(it))
+        }) && known.refusal.fits(&self.send(known.probe, self.last).await)
     }
 
     /// The steps that may give a credential, in their order. Beyond the first few, only those with a password are tried.

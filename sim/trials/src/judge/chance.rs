@@ -77,6 +77,11 @@ impl Judge<'_> {
             if is_slow && may_be_overtaken && self.has_the_same_damage(other, one, &damage)? {
                 continue;
             }
+            if !is_slow && self.may_be_drawn_unseen([one, other], &damage)? {
+                return Ok(
+                    self.unchecked_in("values that it may draw, since it is refused after a restart", damage)
+                );
+            }
             let earlier = if is_slow { None } else { last_restarted.replace(other) };
             // A restart also takes away what was only in memory, so then only another restarted run is its equal.
             // A small number may be a counter in memory.
@@ -94,8 +99,8 @@ impl Judge<'_> {
                 damage = self.nearest(seen, (orders, Depth::Shown), &is_shown)?;
             }
         }
-        if !damage.changes.is_empty() && self.may_have_followed_another_link(seen, &damage)? {
-            return Ok(self.unchecked_in("a read whose link may have led to another entry", damage));
+        if !damage.changes.is_empty() && self.has_followed_another_link(seen, &damage)? {
+            return Ok(self.unchecked_in("a read whose link has led to another entry", damage));
         }
         self.if_it_repeats(scene, damage, orders)
     }
@@ -114,6 +119,24 @@ impl Judge<'_> {
             self.memory.judged.clear();
         }
         Ok(damage)
+    }
+
+    /// Whether a restart cannot show what is drawn, since the step then has no effect: its user is logged out, say, and no
+    /// login is known. A total is known without a restart.
+    fn may_be_drawn_unseen(&self, [usual, restarted]: [Seen<'_>; 2], damage: &Damage) -> Asked<bool> {
+        let (Some(own), Some(first)) = (restarted.answers.first(), usual.answers.first()) else {
+            return Ok(false);
+        };
+        let is_refused = own.cells != first.cells || !own.is_like(first);
+        Ok(is_refused
+            && self.is_all_stored()
+            && damage.changes.iter().all(Change::is_in_values)
+            && !self.is_acknowledged(
+                &Scene::reference(&damage.order, Depth::Shown),
+                &damage.order[0],
+                own,
+            )?
+            && !self.are_sums(damage)?)
     }
 
     /// Drops the changes of the `damage`, and tells the report `what` was left out.

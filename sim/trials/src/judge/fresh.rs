@@ -8,7 +8,7 @@ use crate::scene::{Depth, Request};
 use crate::state::{Source, another};
 use seedstorm_load::walk::{Field, fields};
 use seedstorm_protocols::pattern::is_random;
-use std::collections::BTreeSet;
+use std::collections::{BTreeSet, VecDeque};
 
 /// Each costs a run.
 const MOST_TRIES: usize = 5;
@@ -80,7 +80,11 @@ fn candidates(answer: &Answer, wants_all: bool) -> Vec<Replacements> {
     together.into_iter().chain(drawn.into_iter().chain(others).map(|it| vec![it])).take(MOST_TRIES).collect()
 }
 
-impl Judge<'_> {
+impl<'a> Judge<'a> {
+    fn answer_after(&self, first: &Request, second: &Request) -> Asked<&'a Answer> {
+        Ok(&self.reference(&[first.clone(), second.clone()], self.memory.depth)?.get().answers[1])
+    }
+
     /// The request with values of its own. `None` if it needs none to take effect twice, or if none help.
     pub(crate) fn fresh(&self, request: &Request) -> Asked<Option<Request>> {
         let (first, again) =
@@ -90,10 +94,17 @@ impl Judge<'_> {
         }
         let alone = self.reference(std::slice::from_ref(request), self.memory.depth)?;
         let wants_all = self.memory.depth > Depth::Bare || self.may_have_a_key(request)?;
-        for replacements in candidates(&alone.answers[0], wants_all) {
+        let mut untried = VecDeque::from(candidates(&alone.answers[0], wants_all));
+        while let Some(replacements) = untried.pop_front() {
             let fresh = Request { replacements, ..request.clone() };
-            let is_accepted =
-                self.reference(&[request.clone(), fresh.clone()], self.memory.depth)?.answers[1].is_success;
+            let answer = self.answer_after(request, &fresh)?;
+            // The server checks one of these values, as it does a version, so they are tried one at a time.
+            if !wants_all && fresh.replacements.len() > 1 {
+                let duplicate = self.answer_after(request, request)?;
+                if (answer.status, &answer.cells) != (duplicate.status, &duplicate.cells) {
+                    untried.extend(fresh.replacements.iter().take(MOST_TRIES).map(|it| vec![it.clone()]));
+                }
+            }
             let (usual, other): (Vec<_>, Vec<_>) = self
                 .effect_of(Some(request), &fresh)?
                 .into_iter()
@@ -102,7 +113,7 @@ impl Judge<'_> {
             let is_the_same_action =
                 other.iter().all(|change| change.source() == Source::Read && change.is_in_values());
             let changed = BTreeSet::from_iter(usual.into_iter().map(|change| change.location));
-            if is_accepted && is_the_same_action && changed.len() > (&again & &first).len() {
+            if answer.is_success && is_the_same_action && changed.len() > (&again & &first).len() {
                 return Ok(Some(fresh));
             }
         }

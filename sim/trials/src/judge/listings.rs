@@ -3,7 +3,7 @@
 
 use super::{Asked, Damage, Judge, Seen, is_stored};
 use crate::scene::{Depth, Scene};
-use crate::state::{Change, split_number};
+use crate::state::{Change, is_renumbered, split_number};
 use std::collections::BTreeSet;
 
 /// For one value of one request.
@@ -50,27 +50,29 @@ impl<'a> Judge<'a> {
         self.see(&scene).map(|seen| (scene, seen))
     }
 
-    /// Whether the stores differ only in ids that were skipped, and all of the `damage` is in reads that follow a link from
-    /// another. A list in the order of a hash then has another entry first, and the link leads to that.
-    pub(super) fn may_have_followed_another_link(&self, seen: Seen<'_>, damage: &Damage) -> Asked<bool> {
-        let rehearsal = self.rehearsal();
-        let is_linked = |change: &Change| {
-            let mut givers = rehearsal.read_of(change).into_iter().flat_map(|read| rehearsal.givers_of(read));
-            givers.any(|giver| rehearsal.profiles[giver].shows)
+    /// Whether the stores differ only in ids that were skipped, and all of the `damage` is in reads whose link has led to
+    /// another entry. A list in the order of a hash has another entry first if the ids are others.
+    pub(super) fn has_followed_another_link(&self, seen: Seen<'_>, damage: &Damage) -> Asked<bool> {
+        let (rehearsal, usual) = (self.rehearsal(), self.reference(&damage.order, Depth::Shown)?);
+        let renumbering = self.masks(Depth::Shown)?.renumbering([&seen.state, &usual.state]);
+        let leads_elsewhere = |name: &usize| {
+            let links = seen.links.get(name).zip(usual.links.get(name));
+            links.is_some_and(|(own, usual)| !is_renumbered([own, usual], &renumbering))
         };
-        let is_all_stored = self.setting.are_stores_readable && rehearsal.is_all_stored(self.setting.step);
-        if !is_all_stored || !damage.changes.iter().all(is_linked) {
-            return Ok(false);
-        }
-        let usual = self.reference(&damage.order, Depth::Shown)?;
-        let skipped = self.masks(Depth::Shown)?.skipped_ids([&seen.state, &usual.state]);
-        let is_the_counter = |[got, wanted]: [&str; 2]| {
-            let lead = split_number(got)
-                .zip(split_number(wanted))
-                .and_then(|(got, wanted)| got.1.checked_sub(wanted.1));
-            lead.is_some_and(|lead| skipped.contains(&lead))
+        let is_elsewhere = |change: &Change| {
+            rehearsal
+                .read_of(change)
+                .is_some_and(|read| rehearsal.profiles[read].needs.iter().any(leads_elsewhere))
+        };
+        let is_the_counter = |values: [&str; 2]| {
+            let [Some((_, got)), Some((_, wanted))] = values.map(split_number) else { return false };
+            got > wanted
+                && renumbering.iter().any(|(own, usual)| own.checked_sub(*usual) == Some(got - wanted))
         };
         let mut stored = self.difference(seen, usual, Depth::Shown)?.into_iter().filter(is_stored);
-        Ok(!skipped.is_empty() && stored.all(|change| change.is_only_in(is_the_counter)))
+        Ok(self.is_all_stored()
+            && !renumbering.is_empty()
+            && damage.changes.iter().all(is_elsewhere)
+            && stored.all(|change| change.is_only_in(is_the_counter)))
     }
 }

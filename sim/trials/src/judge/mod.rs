@@ -173,6 +173,11 @@ impl<'a> Judge<'a> {
         &self.setting.rehearsal
     }
 
+    /// Whether the stores show all that the step leaves behind.
+    fn is_all_stored(&self) -> bool {
+        self.setting.are_stores_readable && self.rehearsal().is_all_stored(self.setting.step)
+    }
+
     /// The state must be that of a serial order of the requests, with or without those that were not acknowledged.
     pub(crate) fn judge(&mut self, scene: &Scene) -> Asked<Option<Alarm>> {
         if self.memory.depth == Depth::Bare {
@@ -394,9 +399,7 @@ impl<'a> Judge<'a> {
         let is_a_permutation = |(_, changes): &(Order, Vec<Change>)| {
             masks.is_a_permutation(&Vec::from_iter(changes.iter().filter(|change| is_stored(change))))
         };
-        let is_all_stored =
-            self.setting.are_stores_readable && self.rehearsal().is_all_stored(self.setting.step);
-        Ok(is_all_stored
+        Ok(self.is_all_stored()
             && shown.changes.iter().all(Change::is_in_values)
             && first.from_each.iter().any(is_a_permutation))
     }

@@ -22,7 +22,6 @@ impl Judge<'_> {
         nearest: &Damage,
     ) -> Asked<Option<Alarm>> {
         let (rehearsal, seen) = (self.rehearsal(), self.see(scene)?);
-        let is_all_stored = self.setting.are_stores_readable && rehearsal.is_all_stored(self.setting.step);
         let may_write = |event: &Event| {
             rehearsal.is_foreground(event)
                 && !event.is_external
@@ -30,7 +29,7 @@ impl Judge<'_> {
         };
         let has_begun = seen.caught.is_some_and(|fault| seen.events[..=fault].iter().any(may_write));
         let is_interrupted = matches!(scene.kind, SceneKind::Interruption(_)) && scene.requests.len() == 1;
-        if is_all_stored
+        if self.is_all_stored()
             || scene.depth != Depth::Shown
             || !is_interrupted
             || !has_begun

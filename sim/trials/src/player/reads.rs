@@ -96,6 +96,7 @@ impl<L: Lab> Player<'_, L> {
             seen.state.absorb(own.state);
             seen.unserved.extend(own.unserved);
             seen.turned_away.extend(own.turned_away);
+            seen.links.extend(own.links.into_iter().filter(|_| !user.is_second));
             seen.rereads.resize_with(own.rereads.len(), State::default);
             seen.rereads.iter_mut().zip(own.rereads).for_each(|(all, own)| all.absorb(own));
         }
@@ -133,6 +134,42 @@ impl<L: Lab> Player<'_, L> {
         let given = Vec::from_iter(scene.requests.iter().flat_map(|it| &steps[it.step].gives).copied());
         let mut reading =
             Reading { deadline: Instant::now() + patience, given, doubled: Vec::new(), keeps_links: false };
+        let mut reads = self.reads_of(scene);
+        // A `POST` that ends the visit and seems to read may be its logout.
+        let last =
+            Vec::from_iter(reads.extract_if(.., |it| *it + 1 == steps.len() && !profiles[*it].is_safe));
+        let (writing, plain): (Vec<usize>, Vec<usize>) =
+            reads.iter().partition(|it| profiles[**it].may_write());
+        if scene.variation == Variation::OtherRandomness {
+            let harmless = plain
+                .iter()
+                .chain(&last)
+                .filter(|it| !profiles[**it].redirects() && !profiles[**it].sets_a_cookie);
+            // A `POST` that seems to read may log the user out, so it must not come before any other read.
+            let (pages, others): (Vec<usize>, _) = harmless.partition(|read| profiles[**read].is_safe);
+            self.read_each(&pages, &mut walks, &reading, &mut Observation::default()).await;
+            reading.doubled = others;
+        }
+        let linked = self.lacking_a_value(&plain, &walks);
+        self.read_each(&plain, &mut walks, &reading, seen).await;
+        for walk in &mut walks {
+            self.follow_links(&[&reads[..], &last].concat(), walk).await;
+        }
+        self.read_each(&linked, &mut walks, &reading, seen).await;
+        let again =
+            Vec::from_iter(scene.rereads.iter().copied().filter(|it| self.rehearsal.can_be_reread(*it)));
+        for _ in (0..REREADS).filter(|_| !again.is_empty()) {
+            let mut round = Observation::default();
+            self.read_each(&again, &mut walks, &reading, &mut round).await;
+            seen.rereads.push(round.state);
+        }
+        let rest = [self.lacking_a_value(&linked, &walks), writing].concat();
+        self.read_the_rest([rest, last], &mut walks, reading, seen).await;
+    }
+
+    /// In the order in which they are sent.
+    fn reads_of(&self, scene: &Scene) -> Vec<usize> {
+        let profiles = &self.rehearsal.profiles;
         // To send the step on trial once more would be a retry.
         let mut reads = Vec::from_iter(self.rehearsal.reads().filter(|it| *it != self.step));
         reads.retain(|read| scene.only_reads.is_empty() || scene.only_reads.contains(read));
@@ -146,31 +183,7 @@ impl<L: Lab> Player<'_, L> {
                 profiles[*it].sets_a_cookie,
             )
         });
-        let (writing, plain): (Vec<usize>, Vec<usize>) =
-            reads.iter().partition(|it| profiles[**it].may_write());
-        if scene.variation == Variation::OtherRandomness {
-            let harmless =
-                plain.iter().filter(|it| !profiles[**it].redirects() && !profiles[**it].sets_a_cookie);
-            // A `POST` that seems to read may log the user out, so it must not come before any other read.
-            let (pages, others): (Vec<usize>, _) = harmless.partition(|read| profiles[**read].is_safe);
-            self.read_each(&pages, &mut walks, &reading, &mut Observation::default()).await;
-            reading.doubled = others;
-        }
-        let linked = self.lacking_a_value(&plain, &walks);
-        self.read_each(&plain, &mut walks, &reading, seen).await;
-        for walk in &mut walks {
-            self.follow_links(&reads, walk).await;
-        }
-        self.read_each(&linked, &mut walks, &reading, seen).await;
-        let again =
-            Vec::from_iter(scene.rereads.iter().copied().filter(|it| self.rehearsal.can_be_reread(*it)));
-        for _ in (0..REREADS).filter(|_| !again.is_empty()) {
-            let mut round = Observation::default();
-            self.read_each(&again, &mut walks, &reading, &mut round).await;
-            seen.rereads.push(round.state);
-        }
-        let rest = [self.lacking_a_value(&linked, &walks), writing].concat();
-        self.read_the_rest(rest, &mut walks, reading, seen).await;
+        reads
     }
 
     /// Those of the `reads` that no user can send yet.
@@ -181,16 +194,17 @@ impl<L: Lab> Player<'_, L> {
     }
 
     /// The reads that write, and those that have their links from such. Each is sent only once, so the sources come first.
+    /// The `last` wait until the others were sent for every request.
     async fn read_the_rest(
         &self,
-        mut reads: Vec<usize>,
+        [mut reads, last]: [Vec<usize>; 2],
         walks: &mut [Walk],
         mut reading: Reading,
         seen: &mut Observation,
     ) {
         let is_a_read = |giver: usize| self.rehearsal.profiles[giver].shows;
-        let sources =
-            BTreeSet::from_iter(walks.iter().flat_map(|walk| self.sources(&reads, walk, &is_a_read)));
+        let all = [&reads[..], &last].concat();
+        let sources = BTreeSet::from_iter(walks.iter().flat_map(|walk| self.sources(&all, walk, &is_a_read)));
         reading.keeps_links = true;
         for source in &sources {
             let mut unasked = Observation::default();
@@ -199,6 +213,12 @@ impl<L: Lab> Player<'_, L> {
         }
         reads.retain(|read| !sources.contains(read));
         self.read_each(&reads, walks, &reading, seen).await;
+        self.read_each(&last, walks, &reading, seen).await;
+        for step in self.rehearsal.reads().map(|read| &self.lab.steps()[read]) {
+            let values =
+                |name: &usize| walks.iter().find_map(|walk| Some((*name, walk.value(step, *name)?.clone())));
+            seen.links.extend(step.gives.iter().filter_map(values));
+        }
     }
 
     /// The steps that `may_be_sent` for the values which `reads` lack, and for those which they lack in turn.

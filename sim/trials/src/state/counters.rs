@@ -72,7 +72,7 @@ fn counts([old, once, twice]: [&BTreeSet<String>; 3], has_grown_again: bool, giv
 }
 
 /// Whether two values differ only in numbers, and each of those by a pair of the `renumbering`.
-pub(super) fn is_renumbered(values: [&str; 2], renumbering: &BTreeSet<(u64, u64)>) -> bool {
+pub(crate) fn is_renumbered(values: [&str; 2], renumbering: &BTreeSet<(u64, u64)>) -> bool {
     let [got, wanted] = values
         .map(|it| Vec::from_iter(it.as_bytes().chunk_by(|a, b| a.is_ascii_digit() == b.is_ascii_digit())));
     let number = |digits: &[u8]| str::from_utf8(digits).ok()?.parse::<u64>().ok();

@@ -246,7 +246,8 @@ fn a_message_waits_for_the_kind_of_answer_that_was_recorded() {
 fn no_report_of_progress_is_taken_for_the_answer() {
     for (said, is_answered) in [
         ("0>export 0.1<done:33 0.2<done:66 0.3<done:100", false),
-        (r#"0>{"do":"export"} 0<{"rows":10} 2<{"rows":20}"#, false),
+        (r#"0>{"do":"export"} 0<{"rows":10} 2<{"rows":20} 4<{"rows":25}"#, false),
+        (r#"0>{"do":"add"} 0<{"count":1} 2<{"count":2}"#, true),
         ("0>export 0.1<done:33 0.2<done:66 0.3<saved", true),
         ("0>list 0<row:1 0<row:2 0<row:3", true),
         (r#"0>{"say":"hi"} 0<{"said":"hi"} 2<{"said":"hello"}"#, true),

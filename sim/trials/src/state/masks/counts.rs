@@ -81,14 +81,14 @@ impl Masks {
         changes.extend(found);
     }
 
-    /// By how much the ids of new rows are higher in the first state than in the second.
-    pub(crate) fn skipped_ids(&self, states: [&State; 2]) -> BTreeSet<u64> {
+    /// Each id of a new row in the first state that is not that of the second, with the latter.
+    pub(crate) fn renumbering(&self, states: [&State; 2]) -> BTreeSet<(u64, u64)> {
         let [got, wanted] = states.map(|state| self.counts(state));
         let columns = got.iter().filter_map(|(key, own)| Some((own, wanted.get(key)?)));
         let pairs = columns.filter(|(own, usual)| own.len() == usual.len());
-        let lead = |(own, usual): (&String, &String)| {
-            counters::split(own)?.1.checked_sub(counters::split(usual)?.1).filter(|lead| *lead > 0)
-        };
-        pairs.flat_map(|(own, usual)| own.iter().zip(usual)).filter_map(lead).collect()
+        let numbers =
+            |(own, usual): (&String, &String)| Some((counters::split(own)?.1, counters::split(usual)?.1));
+        let all = pairs.flat_map(|(own, usual)| own.iter().zip(usual)).filter_map(numbers);
+        all.filter(|(own, usual)| own != usual).collect()
     }
 }

@@ -23,7 +23,7 @@ CREATE TABLE IF NOT EXISTS item (id INTEGER PRIMARY KEY, kind, value);
 CREATE TABLE IF NOT EXISTS part (item, name);
 CREATE TABLE IF NOT EXISTS access (path);
 CREATE TABLE IF NOT EXISTS document AS SELECT 0 is_archived, 1 revision;
-INSERT OR IGNORE INTO cell VALUES ('votes', 40), ('gift', 1), ('seats', 1);
+INSERT OR IGNORE INTO cell VALUES ('votes', 40), ('gift', 1), ('seats', 1), ('next', 7);
 INSERT OR IGNORE INTO cell VALUES ('place of ann', 1), ('place of bob', 2), ('place of cleo', 3);
 """
 UPDATES = {
@@ -106,6 +106,9 @@ def add_optimistically(db):
 def post(db, name, argument):
     if name == "optimistic":
         return add_optimistically(db)
+    elif name == "buy":
+        count = "UPDATE cell SET value = value + 1 WHERE name IN ('votes', 'next') RETURNING value"
+        db.execute("INSERT INTO item VALUES (?, 'order', 0)", max(db.execute(count).fetchall()))
     elif name == "update":
         put(db, argument, UPDATES[argument](value_of(db, argument)))
     elif name == "copy":
@@ -223,6 +226,8 @@ class Handler(BaseHTTPRequestHandler):
             if IS_FIXED:
                 db.execute("BEGIN IMMEDIATE")
             key = self.headers["x-once"]
+            if key and self.headers["x-version"] != "v2":
+                return self.answer(400, {})
             if key and has(db, key):
                 return self.answer(int(key[-3:]), {})
             reply = post(db, *self.route())

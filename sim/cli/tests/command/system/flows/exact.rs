@@ -153,7 +153,10 @@ fn a_list_may_lead_to_another_entry_when_a_race_has_skipped_an_id() {
     let steps = ["POST /optimistic", "GET /hashed id /0/id", "GET /label/${id}"];
     let (sandbox, file) = application("races", "broken", &steps);
     sandbox.test(&file, 2, 0);
-    assert!(sandbox.read("out/report.json").contains("whose link may have led to another entry"));
+    assert!(sandbox.read("out/report.json").contains("whose link has led to another entry"));
+    // This link leads to the same entry, whose total is as much too high as the id of the retry.
+    let steps = ["POST /buy", "GET /signatures", "GET /index name /cursor", "GET /cell/${name}"];
+    assert_only_the_bug_fails("interruptions", &steps, "GET /cell");
 }
 
 #[test]
@@ -207,7 +210,8 @@ fn the_sweep_of_a_long_visit_races_with_another_key_however_a_repetition_is_answ
             others.iter().map(String::as_str).chain(["POST /update/meter", "GET /cell/meter"]),
         );
         let (sandbox, file) = application("races", "broken", &steps);
-        let with_a_key = format!("path = '/update/meter'\nheaders.x-once = 'pay-{status}'");
+        let with_a_key =
+            format!("path = '/update/meter'\nheaders = {{ x-once = 'pay-{status}', x-version = 'v2' }}");
         sandbox
             .write("visit.toml", sandbox.read("visit.toml").replace("path = '/update/meter'", &with_a_key));
         sandbox.write(
