@@ -11,9 +11,10 @@ use super::{Alarm, Asked, Damage, Flaw, Judge, NEVER_FINISHED, Seen, is_shown, i
 use crate::rehearsal::Rehearsal;
 use crate::scene::{Depth, Order, Scene, Variation};
 use crate::spec::Role;
-use crate::state::{Change, Table};
+use crate::state::{Change, Table, is_empty_value};
 use seedstorm_protocols::pattern::has_digit;
 use seedstorm_protocols::trace::Act;
+use std::collections::BTreeSet;
 use std::time::Duration;
 
 /// A program that draws one of two words agrees with itself over so many restarts once in 128 times.
@@ -77,7 +78,7 @@ impl Judge<'_> {
             if is_slow && may_be_overtaken && self.has_the_same_damage(other, one, &damage)? {
                 continue;
             }
-            if !is_slow && self.may_be_drawn_unseen([one, other], &damage)? {
+            if !is_slow && self.may_be_drawn_unseen([seen, one, other], &damage)? {
                 return Ok(
                     self.unchecked_in("values that it may draw, since it is refused after a restart", damage)
                 );
@@ -123,19 +124,18 @@ impl Judge<'_> {
 
     /// Whether a restart cannot show what is drawn, since the step then has no effect: its user is logged out, say, and no
     /// login is known. A total is known without a restart.
-    fn may_be_drawn_unseen(&self, [usual, restarted]: [Seen<'_>; 2], damage: &Damage) -> Asked<bool> {
-        let (Some(own), Some(first)) = (restarted.answers.first(), usual.answers.first()) else {
-            return Ok(false);
-        };
-        let is_refused = own.cells != first.cells || !own.is_like(first);
-        Ok(is_refused
-            && self.is_all_stored()
-            && damage.changes.iter().all(Change::is_in_values)
-            && !self.is_acknowledged(
-                &Scene::reference(&damage.order, Depth::Shown),
-                &damage.order[0],
-                own,
-            )?
+    fn may_be_drawn_unseen(&self, [seen, usual, restarted]: [Seen<'_>; 3], damage: &Damage) -> Asked<bool> {
+        let idle = self.reference(&[], Depth::Shown)?;
+        let stored =
+            |got, wanted| Ok(self.difference(got, wanted, Depth::Shown)?.into_iter().filter(is_stored));
+        let effect = |run| Ok(BTreeSet::from_iter(stored(run, idle)?.map(|change| change.location)));
+        Ok(self.is_all_stored()
+            && !effect(usual)?.is_subset(&effect(restarted)?)
+            && damage
+                .changes
+                .iter()
+                .all(|it| it.is_only_in(|values| !values.into_iter().any(is_empty_value)))
+            && !stored(seen, usual)?.any(|it| it.is_a_row())
             && !self.are_sums(damage)?)
     }
 
