@@ -71,7 +71,7 @@ impl Request {
             body: self.body.clone(),
             replacements: self.replacements.clone(),
             is_unhurried: self.is_unhurried,
-            spares_words: false,
+            ..Edit::default()
         }
     }
 }
@@ -241,7 +241,7 @@ pub struct Scene {
     pub(crate) insists: bool,
     /// Before a retry, the user repeats so many of the [commands before](crate::Rehearsal::commands_before) the request.
     pub(crate) starts_over: usize,
-    /// The request's forms are reloaded before those commands, and not after them.
+    /// The request's forms are reloaded before those commands, and not after them. Or after a restart.
     pub(crate) reloads_first: bool,
     pub(crate) depth: Depth,
     /// Ids that lists show and no reply has given, each with the number of its value. The reads are sent for those too.

@@ -11,7 +11,7 @@ use super::{Alarm, Asked, Damage, Flaw, Judge, NEVER_FINISHED, Seen, is_shown, i
 use crate::rehearsal::Rehearsal;
 use crate::scene::{Depth, Order, Scene, Variation};
 use crate::spec::Role;
-use crate::state::{Change, Table, is_empty_value};
+use crate::state::{Change, Table};
 use seedstorm_protocols::pattern::has_digit;
 use seedstorm_protocols::trace::Act;
 use std::collections::BTreeSet;
@@ -74,14 +74,12 @@ impl Judge<'_> {
             {
                 break;
             }
-            let (mut one, other) = (self.see(&usual)?, self.see(&varied)?);
+            let (mut one, mut other) = (self.see(&usual)?, self.see(&varied)?);
+            if !is_slow && self.may_lack_a_token([one, other])? {
+                other = self.see(&Scene { reloads_first: true, ..varied })?;
+            }
             if is_slow && may_be_overtaken && self.has_the_same_damage(other, one, &damage)? {
                 continue;
-            }
-            if !is_slow && self.may_be_drawn_unseen([seen, one, other], &damage)? {
-                return Ok(
-                    self.unchecked_in("values that it may draw, since it is refused after a restart", damage)
-                );
             }
             let earlier = if is_slow { None } else { last_restarted.replace(other) };
             // A restart also takes away what was only in memory, so then only another restarted run is its equal.
@@ -122,21 +120,15 @@ impl Judge<'_> {
         Ok(damage)
     }
 
-    /// Whether a restart cannot show what is drawn, since the step then has no effect: its user is logged out, say, and no
-    /// login is known. A total is known without a restart.
-    fn may_be_drawn_unseen(&self, [seen, usual, restarted]: [Seen<'_>; 3], damage: &Damage) -> Asked<bool> {
+    /// Whether a step with a form has no effect after a restart, as if the token of that had been in memory.
+    fn may_lack_a_token(&self, [usual, restarted]: [Seen<'_>; 2]) -> Asked<bool> {
         let idle = self.reference(&[], Depth::Shown)?;
-        let stored =
-            |got, wanted| Ok(self.difference(got, wanted, Depth::Shown)?.into_iter().filter(is_stored));
-        let effect = |run| Ok(BTreeSet::from_iter(stored(run, idle)?.map(|change| change.location)));
-        Ok(self.is_all_stored()
-            && !effect(usual)?.is_subset(&effect(restarted)?)
-            && damage
-                .changes
-                .iter()
-                .all(|it| it.is_only_in(|values| !values.into_iter().any(is_empty_value)))
-            && !stored(seen, usual)?.any(|it| it.is_a_row())
-            && !self.are_sums(damage)?)
+        let effect = |run| {
+            let stored = self.difference(run, idle, Depth::Shown)?.into_iter().filter(is_stored);
+            Ok(BTreeSet::from_iter(stored.map(|change| change.location)))
+        };
+        Ok(!self.rehearsal().forms_of(self.setting.step).is_empty()
+            && !effect(usual)?.is_subset(&effect(restarted)?))
     }
 
     /// Drops the changes of the `damage`, and tells the report `what` was left out.

@@ -239,9 +239,9 @@ impl<'a, L: Lab> Player<'a, L> {
             return Ok(self.walk.clone());
         }
         if let Some(second) = self.second_user() {
-            self.second = Some(second.logged_in_again().await);
+            self.second = Some(second.logged_in_again(scene).await);
         }
-        Ok(self.logged_in_again().await)
+        Ok(self.logged_in_again(scene).await)
     }
 
     /// The first start, and the way from there to the step.

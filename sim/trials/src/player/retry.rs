@@ -24,10 +24,13 @@ impl<L: Lab> Player<'_, L> {
     }
 
     /// What the user has after a restart or a day, either of which may have ended their session.
-    pub(super) async fn logged_in_again(&self) -> Walk {
+    pub(super) async fn logged_in_again(&self, scene: &Scene) -> Walk {
         let mut walk = self.walk.clone();
-        if self.is_probe_refused(&walk).await {
+        let is_logged_out = self.is_probe_refused(&walk).await;
+        if is_logged_out {
             self.log_in(&mut walk).await;
+        }
+        if is_logged_out || scene.reloads_first {
             self.reload_forms(self.step, &mut walk).await;
         }
         walk

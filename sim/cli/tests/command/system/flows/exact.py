@@ -16,6 +16,7 @@ from http.server import BaseHTTPRequestHandler, HTTPServer, ThreadingHTTPServer
 IS_FIXED = sys.argv[1] != "broken"
 RENT = timedelta(minutes=10)
 QUARTER_S = 900
+TOKEN = secrets.token_hex(8)
 memory = {"votes": 40, "worker": "ann"}
 SCHEMA = """
 CREATE TABLE IF NOT EXISTS cell (name PRIMARY KEY, value);
@@ -106,6 +107,12 @@ def add_optimistically(db):
 def post(db, name, argument):
     if name == "optimistic":
         return add_optimistically(db)
+    elif name in ("append", "dye") and argument != TOKEN:
+        return 400, {}
+    elif name == "append":
+        put(db, "list", (value_of(db, "list") or "bread") + ", milk")
+    elif name == "dye":
+        put(db, "colour", "".join(random.choices("abcdefgh", k=5)))
     elif name == "buy":
         count = "UPDATE cell SET value = value + 1 WHERE name IN ('votes', 'next') RETURNING value"
         db.execute("INSERT INTO item VALUES (?, 'order', 0)", max(db.execute(count).fetchall()))
@@ -197,6 +204,8 @@ def get(db, name, argument):
         return b"\0".join(row[0].encode() for row in db.execute("SELECT kind FROM item ORDER BY id"))
     elif name == "index":
         return {"cursor": "next"}
+    elif name == "form":
+        return {"token": TOKEN}
     elif name == "hashed":
         return [{"id": row[0]} for row in db.execute("SELECT id FROM item ORDER BY id % 2 = 0, id DESC")]
     elif name == "label":

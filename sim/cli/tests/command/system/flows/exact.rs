@@ -160,6 +160,17 @@ fn a_list_may_lead_to_another_entry_when_a_race_has_skipped_an_id() {
 }
 
 #[test]
+fn a_form_whose_token_ends_with_a_restart_hides_no_damage_and_makes_none_of_a_drawn_word() {
+    let form = "GET /form token /token";
+    assert_only_the_bug_fails("races", &[form, "POST /append/${token}", "GET /cell/list"], "milk");
+    for technique in ["races", "interruptions"] {
+        let (sandbox, file) =
+            application(technique, "broken", &[form, "POST /dye/${token}", "GET /cell/colour"]);
+        sandbox.test(&file, 6, 0);
+    }
+}
+
+#[test]
 fn a_mail_that_its_server_refuses_does_not_count() {
     for (mode, code) in [("drops", 1), ("retries", 0)] {
         let (sandbox, file) = application("races", mode, &["POST /invite", "GET /"]);
