@@ -83,9 +83,27 @@ pub fn cpus() -> usize {
     std::thread::available_parallelism().map_or(1, usize::from)
 }
 
-/// Threads that send the load: half of the machine, so that a target on the same machine has the other half.
+/// Threads for each side of a benchmark: half of the machine, and at most four.
 pub fn worker_threads() -> usize {
     (cpus() / 2).clamp(1, 4)
+}
+
+/// Threads that send a load: one for each CPU, unless its target may need half of them.
+pub(crate) fn sending_threads(is_the_target_here: bool) -> usize {
+    if is_the_target_here && !is_pinned() { cpus().div_ceil(2) } else { cpus() }
+}
+
+/// Whether this process is kept to some CPUs of its host, as by `taskset`.
+fn is_pinned() -> bool {
+    #[cfg(target_os = "linux")]
+    {
+        let times = std::fs::read_to_string("/proc/stat").unwrap_or_default();
+        let online =
+            times.lines().filter(|line| line.starts_with("cpu") && !line.starts_with("cpu ")).count();
+        rustix::thread::sched_getaffinity(None).is_ok_and(|own| (own.count() as usize) < online)
+    }
+    #[cfg(not(target_os = "linux"))]
+    false
 }
 
 #[cfg(all(test, unix))]

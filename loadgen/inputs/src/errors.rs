@@ -33,3 +33,49 @@ pub fn has_only_errors(body: &str) -> bool {
             reply => is_an_error(&reply),
         }
 }
+
+/// Whether server-sent events end with one of the type `error`, or with data that has only errors. A last event
+/// without data, or with a mark such as `[DONE]`, only closes the stream.
+pub fn ends_in_an_error(stream: &str) -> bool {
+    if !stream.contains("error") {
+        return false;
+    }
+    let text = stream.trim_start_matches('\u{feff}').replace("\r\n", "\n").replace('\r', "\n");
+    let field = |event: &str, name: &str| {
+        let values = event.lines().filter_map(|line| line.strip_prefix(name)?.strip_prefix(':'));
+        Vec::from_iter(values.map(str::trim)).join("\n")
+    };
+    let events = text.rsplit("\n\n").map(|event| [field(event, "event"), field(event, "data")]);
+    let mut latest_first = events.filter(|fields| fields.iter().any(|value| !value.is_empty()));
+    let is_an_error = |[kind, data]: &[String; 2]| kind == "error" || has_only_errors(data);
+    let Some(last) = latest_first.next() else { return false };
+    let word = last[1].trim_matches(['[', ']', '{', '}']);
+    let may_close =
+        word.is_empty() || word.len() < last[1].len() && word.bytes().all(|it| it.is_ascii_uppercase());
+    is_an_error(&last) || may_close && latest_first.next().is_some_and(|event| is_an_error(&event))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn only_an_error_at_the_end_of_a_stream_counts() {
+        for (stream, is_an_error) in [
+            ("data: {\"text\":\"a\"}|event: error|", true),
+            ("event:error\ndata: overloaded|: ping|", true),
+            ("data: {\"error\":{\"code\":500}}|data: [DONE]|", true),
+            ("data: {\"error\":\ndata: \"busy\"}|event: done\ndata: {}|", true),
+            ("event: error\ndata: 1|data: {\"text\":\"a\"}|", false),
+            ("data: {\"text\":\"error\",\"error\":null}|data: [DONE]|", false),
+            ("event: errors\ndata: event: error|", false),
+            ("event: error\ndata: busy|data: Hello|", false),
+            ("", false),
+        ] {
+            for line_end in ["\n", "\r\n", "\r"] {
+                let text = stream.replace('|', "\n\n").replace('\n', line_end);
+                assert_eq!(ends_in_an_error(&text), is_an_error, "{text:?}");
+            }
+        }
+    }
+}

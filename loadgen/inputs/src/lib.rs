@@ -20,6 +20,6 @@ mod media_type;
 pub mod scenario_file;
 mod site_cookies;
 
-pub use errors::has_only_errors;
+pub use errors::{ends_in_an_error, has_only_errors};
 pub use media_type::media_type;
 pub use site_cookies::{COOKIES_MAX, SiteCookies};

@@ -36,6 +36,8 @@ pub(crate) enum Topic {
     Excused,
     /// An entry, and on the next line a signature that it has set aside.
     Covered,
+    /// A step that writes, and that a load has left out without being told to.
+    Unsent,
 }
 
 impl Topic {
@@ -61,6 +63,7 @@ impl Topic {
             Topic::Omission => "omission: ",
             Topic::Excused => "excused: ",
             Topic::Covered => "covered: ",
+            Topic::Unsent => "unsent: ",
         }
     }
 

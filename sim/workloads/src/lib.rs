@@ -32,6 +32,6 @@ mod workload;
 pub use protocol::Target;
 pub use query::{Query, QueryError};
 #[doc(hidden)]
-pub use run::{Accounts, Sent, Users, Visit, Wish};
+pub use run::{Accounts, Refused, Sent, Users, Visit, Wish};
 pub use run::{Answers, Client, Ending, Members, RequestFailed, Run};
 pub use workload::Workload;

@@ -363,6 +363,9 @@ fn refuse_misfits(spec: &WorkloadSpec) -> Result<(), Mistake> {
         }
         (Kind::Flows, _) => crate::flows::refuse_misfits(spec),
         _ if !spec.ignore.is_empty() => Err(Mistake::at("ignore", "`ignore` is for kind = \"flows\"")),
+        _ if !spec.leave_out.is_empty() => {
+            Err(Mistake::at("leave_out", "`leave_out` is for kind = \"flows\""))
+        }
         _ if !spec.ports.is_empty() => Err(Mistake::at("ports", "`ports` is for kind = \"flows\"")),
         _ if !spec.promises.is_empty() => Err(Mistake::at("promises", "`promises` is for kind = \"flows\"")),
         _ if spec.max_statement_growth.is_some() => {

@@ -127,10 +127,12 @@ impl Output {
     }
 }
 
-/// Code scanning finds a file by its path from the repository's root, which is where CI runs its commands.
+/// Code scanning takes a path from the top of the repository. Outside of one, it is from the working directory.
 fn relative(path: &Path) -> String {
     let here = std::env::current_dir().unwrap_or_default();
-    path.strip_prefix(here).or_else(|_| path.strip_prefix(".")).unwrap_or(path).display().to_string()
+    let whole = path.canonicalize().unwrap_or_else(|_| here.join(path));
+    let top = whole.ancestors().find(|directory| directory.join(".git").exists()).unwrap_or(&here);
+    whole.strip_prefix(top).unwrap_or(path).display().to_string()
 }
 
 /// Reads a JSON report.

@@ -38,6 +38,14 @@ impl Refusal {
         Self { failure: Failure::of_status(answer), reason }
     }
 
+    /// Refuses server-sent events that end in an error.
+    pub(crate) fn check_the_events(answer: &Answer) -> Result<(), Self> {
+        match answer.ends_in_an_error() {
+            true => Err(Self::new(Failure::Unexpected, "its server-sent events end in an error")),
+            false => Ok(()),
+        }
+    }
+
     /// Of the latest request on these connections.
     pub(crate) fn of_connection(failure: Failure, connections: &Connections) -> Self {
         Self { failure, reason: connections.reason().map(str::to_owned) }

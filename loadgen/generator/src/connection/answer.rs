@@ -2,8 +2,9 @@
 
 use super::failure::Failure;
 use super::fields::{self, items};
-use super::{BODY_BYTES_MAX, coding};
+use super::{BODY_BYTES_MAX, coding, events};
 use bytes::Bytes;
+use seedstorm_load_inputs::ends_in_an_error;
 use std::borrow::Cow;
 use std::fmt;
 
@@ -34,6 +35,15 @@ impl Answer {
         Self { lines: lines.into(), ..self }
     }
 
+    /// The same with another body, which is not compressed.
+    pub(crate) fn with_plain_body(&self, body: Vec<u8>) -> Self {
+        let mut lines = Vec::new();
+        for (name, value) in self.fields().filter(|(name, _)| !fields::is(name, "content-encoding")) {
+            fields::push(&mut lines, name, value);
+        }
+        Self { status: self.status, body, lines: lines.into(), is_cut: false }
+    }
+
     /// The values of the header `name`, in any case, in the order in which they came.
     pub fn headers<'a>(&'a self, name: &'a str) -> impl Iterator<Item = &'a [u8]> {
         fields::values(&self.lines, name)
@@ -54,6 +64,16 @@ impl Answer {
         }
         let named = self.headers("content-encoding").chain(self.headers("transfer-encoding"));
         coding::undo(named.flat_map(items), &self.body)
+    }
+
+    /// Its server-sent events without their compression; `None` if it is of another type.
+    pub(super) fn events(&self) -> Option<Cow<'_, [u8]>> {
+        self.headers("content-type").any(events::are_announced_by).then(|| self.decoded().ok())?
+    }
+
+    /// A stream has its status before it has begun, so a server can report a failure only within it.
+    pub(crate) fn ends_in_an_error(&self) -> bool {
+        self.events().is_some_and(|stream| ends_in_an_error(&String::from_utf8_lossy(&stream)))
     }
 
     /// Takes the next piece of the body, as far as there is room.

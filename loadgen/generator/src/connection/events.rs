@@ -23,7 +23,17 @@ pub(super) fn are_announced_by(value: &[u8]) -> bool {
     value.get(..17).is_some_and(|it| it.eq_ignore_ascii_case(b"text/event-stream"))
 }
 
+/// Whether a whole `stream` has an event.
+pub(super) fn has_any(stream: &[u8]) -> bool {
+    Events { most: Some(NonZeroUsize::MIN), ..Events::default() }.read(stream)
+}
+
 impl Events {
+    /// Whether a stream has begun, and nothing in it reads as an event.
+    pub(super) fn are_unreadable(&self) -> bool {
+        self.read > 0 && self.times.is_empty()
+    }
+
     /// Reads what the body has gained. True if it has all the events that are wanted.
     pub(super) fn read(&mut self, body: &[u8]) -> bool {
         let (first, now) = (std::mem::replace(&mut self.read, body.len()), Instant::now());

@@ -160,15 +160,20 @@ impl Connections {
         &self.progress.events.times
     }
 
-    /// The request with a `traceparent` that asks for it to be sampled, unless it has one.
+    /// The request with a `traceparent` that asks for it to be sampled, in the place of any that it has.
     fn traced(&mut self, request: &[u8]) -> Option<Vec<u8>> {
         let trace = self.trace_id?;
         let (first, rest) = request.split_at(memchr::memchr(b'\n', request)? + 1);
-        let lines = &rest[..memchr::memmem::find(rest, b"\r\n\r\n")? + 2];
-        fields::values(lines, "traceparent").next().is_none().then_some(())?;
+        let (lines, body) = rest.split_at(memchr::memmem::find(rest, b"\r\n\r\n")? + 2);
         self.spans += 1;
         let span = (trace as u64).wrapping_add(self.spans).max(1);
-        Some([first, format!("traceparent: 00-{trace:032x}-{span:016x}-01\r\n").as_bytes(), rest].concat())
+        let mut traced =
+            [first, format!("traceparent: 00-{trace:032x}-{span:016x}-01\r\n").as_bytes()].concat();
+        let others = lines
+            .split_inclusive(|byte| *byte == b'\n')
+            .filter(|line| fields::value(line, "traceparent").is_none());
+        others.chain([body]).for_each(|piece| traced.extend_from_slice(piece));
+        Some(traced)
     }
 
     /// When the latest response began to arrive. `None` if it came in one piece, which saves a clock read.
@@ -205,6 +210,8 @@ impl Connections {
             && self.asks_only_for_events
             && (200..300).contains(&answer.status)
             && self.events().is_empty()
+            // Compressed ones are not timed.
+            && answer.events().is_none_or(|stream| !events::has_any(&stream))
     }
 
     /// Sends `request`, head and body, to `target` and waits for the whole response, from `now` on for as long
@@ -257,6 +264,12 @@ impl Connections {
                 Failure::Timeout,
                 format!(
                     "the server-sent events did not end within {timeout:?}; --events says how many are enough"
+                ),
+            ),
+            None if self.progress.events.are_unreadable() => Problem::new(
+                Failure::Timeout,
+                format!(
+                    "no server-sent event within {timeout:?}; if the stream is compressed, send no `accept-encoding`"
                 ),
             ),
             None if self.progress.first_byte.is_some() => Problem::new(

@@ -55,7 +55,7 @@ impl Executor {
     pub(crate) fn start(plan: &Plan, work: Work) -> Result<Self, LoadError> {
         let alone = ONE_AT_A_TIME.lock();
         let runtime = tokio::runtime::Builder::new_multi_thread()
-            .worker_threads(os::worker_threads())
+            .worker_threads(plan.threads())
             // The prefix tells the generator's CPU time from the target's, see `cpu`.
             .thread_name("load-worker")
             .enable_all()

@@ -71,9 +71,13 @@ impl Single {
     }
 }
 
-/// Any 2xx is a success.
+/// Any 2xx is a success, unless it is a stream that ends in an error.
 pub(super) fn check(answer: &Answer) -> Result<(), Refusal> {
-    if (200..300).contains(&answer.status) { Ok(()) } else { Err(Refusal::of_status(answer)) }
+    if (200..300).contains(&answer.status) {
+        Refusal::check_the_events(answer)
+    } else {
+        Err(Refusal::of_status(answer))
+    }
 }
 
 #[cfg(test)]

@@ -91,6 +91,20 @@ impl Options {
 }
 
 impl Plan {
+    /// How many send the load. A driver's target counts as one on this host.
+    pub(crate) fn threads(&self) -> usize {
+        let is_here = |host: &str| {
+            let address = host.trim_matches(['[', ']']).parse::<std::net::IpAddr>();
+            address.map_or(host.rsplit('.').next() == Some("localhost"), |it| {
+                it.is_loopback() || it.is_unspecified()
+            })
+        };
+        let mut hosts = self.targets.iter().filter_map(|target| target.host_str());
+        crate::os::sending_threads(
+            matches!(self.options.workload, crate::Workload::Driver(_)) || hosts.any(is_here),
+        )
+    }
+
     /// Where requests go. A `host` header changes what they say, not where they go.
     pub(crate) fn addresses(&self) -> Result<Vec<Address>, LoadError> {
         let addresses = self.targets.iter().map(|url| self.client.address(url));

@@ -16,7 +16,7 @@ use crate::generator::{ClosedLoop, Emission, Executor, Pacer, Queue, Source, Tra
 use crate::measurement::Recorder;
 use crate::options::Plan;
 use crate::progress::Progress;
-use crate::{LoadError, Options, os};
+use crate::{LoadError, Options};
 use consistency::Checked;
 use observer::Observer;
 use reports::model::{LoadReport, LoadResults};
@@ -117,7 +117,7 @@ fn start(
     let (options, faults) = (&plan.options, hooks.injects_faults().then(|| faults.clone()));
     let kinds = traffic.kinds(|series| hooks.partition(series));
     let recorder =
-        Arc::new(Recorder::new(os::worker_threads(), kinds, faults.clone()).tracing(options.traceparent));
+        Arc::new(Recorder::new(plan.threads(), kinds, faults.clone()).tracing(options.traceparent));
     // A second of arrivals: what waits longer than that is lost to its user anyway.
     let queue =
         Arc::new(Queue::new((plan.peak_rps as usize).max(QUEUE_MIN).max(options.concurrency.unwrap_or(0))));

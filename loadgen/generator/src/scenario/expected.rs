@@ -23,6 +23,7 @@ pub(super) struct Expected {
     pub(super) reader: Reader,
     /// A success with nothing but errors is none.
     pub(super) needs_data: bool,
+    allows_errors: bool,
 }
 
 #[derive(Debug)]
@@ -63,7 +64,15 @@ impl Expected {
             unknown: patterns(entry.unknown.as_ref())?,
             checks_the_body: contains.is_some() || !json.is_empty(),
         };
-        Ok(Self { statuses, contains, json, extract, reader, needs_data: false })
+        Ok(Self {
+            statuses,
+            contains,
+            json,
+            extract,
+            reader,
+            needs_data: false,
+            allows_errors: entry.allow_errors,
+        })
     }
 
     pub(super) fn templates(&self) -> impl Iterator<Item = &Template> {
@@ -83,6 +92,12 @@ impl Expected {
         self.reader.fail.contains(&code.to_string())
     }
 
+    /// A clause that names the expected status, unless this `status` is one.
+    pub(super) fn instead_of(&self, status: u16) -> String {
+        let wanted = self.statuses.first().filter(|_| !self.statuses.contains(&status));
+        wanted.map(|wanted| format!(", where {wanted} is expected")).unwrap_or_default()
+    }
+
     pub(super) fn is_redirect(&self) -> bool {
         self.statuses.iter().any(|status| (300..400).contains(status) && *status != 304)
     }
@@ -90,6 +105,20 @@ impl Expected {
     /// The numbers of the names that it extracts.
     pub(super) fn extracted(&self) -> impl Iterator<Item = usize> {
         self.extract.iter().map(|(name, _)| *name)
+    }
+
+    /// The `answer` as the visit's own user would have got it, if a pattern has one of the `labels`. The entries of other
+    /// users, whose labels begin alike, lose theirs.
+    pub(super) fn relabelled(&self, answer: &Answer, labels: &[(String, String)]) -> Option<Answer> {
+        let is_wanted = |label: &str| self.extract.iter().any(|(_, place)| place.looks_for(label));
+        let mut wanted = labels.iter().filter(|(usual, _)| is_wanted(usual)).peekable();
+        wanted.peek()?;
+        let mut text = String::from_utf8(answer.decoded().ok()?.into_owned()).ok()?;
+        for (usual, own) in wanted {
+            text.contains(own).then_some(())?;
+            text = Vec::from_iter(text.split(own).map(|piece| piece.replace(usual, "-"))).join(usual);
+        }
+        Some(answer.with_plain_body(text.into()))
     }
 
     /// Checks a response, and gives what is to be kept of it: numbers of names, and their values.
@@ -119,6 +148,9 @@ impl Expected {
         };
         if self.needs_data && answer.status < 300 && is_json() && response.text().is_ok_and(has_only_errors) {
             return Err(Refusal::new(Failure::Unexpected, "its reply has only `errors`"));
+        }
+        if !self.allows_errors && answer.status < 300 {
+            Refusal::check_the_events(answer)?;
         }
         if let Some(text) = &self.contains
             && !response.text()?.contains(&written(text))

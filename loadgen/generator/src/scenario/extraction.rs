@@ -57,6 +57,11 @@ impl Extraction {
         }
     }
 
+    /// Whether it is a pattern for a body that has this `text` in it.
+    pub(super) fn looks_for(&self, text: &str) -> bool {
+        matches!(self, Self::Body(pattern) if pattern.as_str().replace('\\', "").contains(text))
+    }
+
     /// As a file would have it.
     pub(super) fn written(&self) -> Value {
         match self {

@@ -39,6 +39,13 @@ impl Field {
         }
     }
 
+    /// Its value without the encoding of a form.
+    #[doc(hidden)]
+    pub fn text(&self) -> String {
+        let decoded = form_urlencoded::parse(self.value.as_bytes()).next().filter(|_| self.pointer.is_none());
+        decoded.map_or_else(|| self.value.clone(), |(text, _)| text.into_owned())
+    }
+
     /// Whether it has this text, in any spelling.
     pub fn has(&self, text: &str) -> bool {
         let is_encoded =

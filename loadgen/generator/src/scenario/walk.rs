@@ -88,6 +88,9 @@ pub struct Edit {
     pub spares_words: bool,
     /// A step that waits polls less and less often.
     pub is_unhurried: bool,
+    /// Texts that the visit has typed, each with what this user has typed in its place. A pattern that finds an id by the
+    /// first finds it by the second.
+    pub labels: Vec<(String, String)>,
 }
 
 /// What has come of a step. It has no `Debug`: bodies may hold secrets.
@@ -350,13 +353,10 @@ impl Visitor {
             reply.location = named
                 .map(|it| String::from_utf8_lossy(it).into())
                 .or(diverted_by.map(|_| message.path.clone()));
-            call.expected.check(&answer, &jar, &mut visit.context).map_err(|refusal| {
-                let wanted = call
-                    .expected
-                    .statuses
-                    .first()
-                    .filter(|_| !call.expected.statuses.contains(&answer.status));
-                let wanted = wanted.map(|status| format!(", where {status} is expected")).unwrap_or_default();
+            let mut check = |answer: &Answer| call.expected.check(answer, &jar, &mut visit.context);
+            let by_label = call.expected.relabelled(&answer, &edit.labels).and_then(|own| check(&own).ok());
+            by_label.map_or_else(|| check(&answer), Ok).map_err(|refusal| {
+                let wanted = call.expected.instead_of(answer.status);
                 let quoted = session.quote(call, (&message, &answer), &jar, &visit);
                 (refusal.failure, format!("{refusal}{wanted}: {quoted}"))
             })

@@ -1,6 +1,6 @@
 //! On to the knee: the rates of a ladder, then a tenth more each time until two in a row were not sustained, then
 //! halving what lies between the highest rate sustained and the lowest above it that was not, then repeats of the
-//! rate that was found. Leaves out what the steps amount to: that is `reports::knee`.
+//! rate that was found. If no rate was sustained, lower ones come first. Leaves out what the steps amount to: that is `reports::knee`.
 
 use std::collections::VecDeque;
 
@@ -29,6 +29,9 @@ const COARSE: Precision = Precision { growth: 1.4, close: 1.1, repeats: 1 };
 
 /// From one rate to the next, where nothing says how high the knee may be.
 const DOUBLING: f64 = 2.0;
+
+/// The same downwards. A target that is not there at all costs a step for each.
+const DESCENT: f64 = 4.0;
 
 /// Which rate comes next.
 #[derive(Clone, Debug)]
@@ -136,6 +139,9 @@ impl Climb {
 
     /// Halves, then repeats the rate that was found; a lower one if a repeat breaches.
     fn close_in(&mut self) -> Option<f64> {
+        if self.knee().is_none() {
+            return self.descend();
+        }
         if self.candidates.is_empty()
             && let Some(between) = self.halve()
         {
@@ -152,6 +158,12 @@ impl Climb {
         let valid = steps().filter(|(_, sustained)| sustained.is_some()).count();
         let repeats = self.precision.repeats;
         (valid < repeats && steps().count() < TRIES * repeats).then_some(candidate)
+    }
+
+    /// A rate below all so far, if the lowest of those has breached. None is below one request a second.
+    fn descend(&self) -> Option<f64> {
+        let lowest = self.driven.iter().map(|(rate, _)| *rate).min_by(f64::total_cmp)?;
+        (lowest > 1.0 && self.has_breached(lowest)).then(|| (lowest / DESCENT).round().max(1.0))
     }
 
     fn has_breached(&self, rate: f64) -> bool {
@@ -208,10 +220,13 @@ mod tests {
 
     #[test]
     fn doubling_finds_any_knee_and_never_offers_more_than_twice_it() {
-        for truth in [50.0, 77.0, 4_000.0, 612_345.0, 2e6] {
+        for truth in [1.0, 7.0, 49.0, 50.0, 77.0, 4_000.0, 612_345.0, 2e6] {
             let mut climb = Climb::beyond(vec![50.0], 1e6).doubling();
             while let Some(rate) = climb.next_rate() {
-                assert!(climb.driven.len() < 30 && rate <= f64::min(2.0 * truth, 1e6), "{truth}: {climb:?}");
+                assert!(
+                    climb.driven.len() < 30 && rate <= f64::clamp(2.0 * truth, 50.0, 1e6),
+                    "{truth}: {climb:?}"
+                );
                 climb.learn(rate, Some(rate <= truth));
             }
             let (knee, _) = climb.knee().expect("50/s are sustained");
@@ -253,7 +268,8 @@ mod tests {
         let strong = climb(|_| true);
         assert!(strong.knee().is_some_and(|(sustained, missed)| sustained > 36_000.0 && missed.is_none()));
         let weak = climb(|_| false);
-        assert_eq!((weak.driven.len(), weak.knee()), (2, None));
+        let rates = Vec::from_iter(weak.driven.iter().map(|(rate, _)| *rate));
+        assert_eq!((rates, weak.knee()), (vec![200.0, 500.0, 50.0, 13.0, 3.0, 1.0], None));
     }
 
     #[test]

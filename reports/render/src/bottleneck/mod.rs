@@ -109,9 +109,9 @@ pub(crate) fn shown<'a>(
     all.rev().find_map(|(view, it)| Some((view, it.bottleneck.as_ref()?)))
 }
 
-/// A sentence about the steps of a visit that the load has not sent.
-pub(crate) fn left_out(breakdowns: &[StepBreakdown]) -> Option<String> {
-    let names = Vec::from_iter(breakdowns.first()?.left_out.iter().map(|it| format!("`{it}`")));
-    (!names.is_empty())
-        .then(|| format!("The load leaves out the steps that did not work twice: {}.", names.join(", ")))
+/// Sentences about the steps of a visit that the load has not sent.
+pub(crate) fn left_out(breakdowns: &[StepBreakdown]) -> Vec<String> {
+    let Some(first) = breakdowns.first().filter(|step| !step.left_out.is_empty()) else { return Vec::new() };
+    let names = format!("The load leaves out these steps: `{}`.", first.left_out.join("`, `"));
+    [&[names], &first.refusals[..]].concat()
 }

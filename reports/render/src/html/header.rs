@@ -1,13 +1,19 @@
-//! The top of the page: what was tested, the verdicts, and the build that they come from.
+//! The top of the page: what was tested, the verdicts, the bottleneck, and the build that they come from.
 
 use super::parts::{Tone, answer, sign};
 use crate::format::duration;
-use crate::model::{BuildInfo, Report};
+use crate::model::{BuildInfo, Report, StepBreakdown};
 use crate::totals::failing;
 use crate::verdict::{Half, HalfVerdict, Verdict, correctness};
 use maud::{Markup, html};
 
-pub(super) fn panel(report: &Report, verdict: &Verdict, has_timeline: bool, has_requests: bool) -> Markup {
+pub(super) fn panel(
+    report: &Report,
+    verdict: &Verdict,
+    has_timeline: bool,
+    breakdowns: &[StepBreakdown],
+) -> Markup {
+    let has_requests = super::requests::has_panel(breakdowns);
     let kind = match (&report.simulation, &report.load) {
         (Some(_), None) => "Seedstorm simulation report",
         (None, Some(_)) => "Seedstorm load test report",
@@ -32,6 +38,7 @@ pub(super) fn panel(report: &Report, verdict: &Verdict, has_timeline: bool, has_
                 (correct(report, verdict))
                 @if report.load.is_some() { (half("How much load does it sustain?", "load test", &verdict.load)) }
             }
+            @if let Some(load) = &report.load { (super::usage::bottleneck(load, breakdowns)) }
             (facts(report, verdict))
             @for remark in remarks(&report.build, report.load.is_some()) { p.remark { (remark) } }
             nav aria-label="Sections" {

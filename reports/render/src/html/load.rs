@@ -25,10 +25,9 @@ pub(super) fn section(
                 @if !report.build.profile.is_empty() { ", " (report.build.profile) " build" }
                 "."
             }
-            @if let Some(sentence) = crate::bottleneck::left_out(breakdowns) { p.remark { (super::parts::prose(&sentence)) } }
             (figures(load, breakdowns))
+            (super::usage::left_out(breakdowns))
             @if !load.faults.is_empty() { (under_load::panel(load)) }
-            (super::usage::bottleneck(load, breakdowns))
             (requests::panel(load, breakdowns))
             (requests::events(load, breakdowns))
             (requests::traces(load, breakdowns))

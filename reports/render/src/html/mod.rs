@@ -95,7 +95,7 @@ fn render(report: &Report, breakdowns: &[StepBreakdown], exists: &dyn Fn(&str) -
     let title = format!("{} · {subject}Seedstorm", verdict.overall().label());
     let embedded = report.simulation.as_ref().and_then(|simulation| violations::embedded(simulation, exists));
     let content = html! {
-        (header::panel(report, &verdict, embedded.is_some(), requests::has_panel(breakdowns)))
+        (header::panel(report, &verdict, embedded.is_some(), breakdowns))
         main {
             @if let Some(simulation) = &report.simulation {
                 (record::overview_panel(simulation))

@@ -465,6 +465,8 @@ fn a_load_alone_is_as_correct_as_its_judges_say() {
     assert!(held.contains(">PASS<") && held.contains("Every acknowledged write is stored"), "{held}");
     load.consistency = None;
     assert_eq!(card(load.clone()), None);
+    load.judged.judges = ["no-stop", "recovery"].map(str::to_owned).into();
+    assert_eq!(card(load.clone()), None, "no data was checked");
     load.judged.violations.push(ViolationReport::default());
     assert!(card(load).unwrap().contains(">FAIL<"));
 }

@@ -28,6 +28,18 @@ pub(super) fn bottleneck(load: &LoadReport, breakdowns: &[StepBreakdown]) -> Mar
     }
 }
 
+pub(super) fn left_out(breakdowns: &[StepBreakdown]) -> Markup {
+    let sentences = crate::bottleneck::left_out(breakdowns);
+    html! {
+        @if !sentences.is_empty() {
+            div.panel {
+                h3 { "What was not sent" }
+                ul.notes { @for sentence in &sentences { li { div { (prose(sentence)) } } } }
+            }
+        }
+    }
+}
+
 /// The steps in which any machine was observed.
 fn observed<'a>(load: &'a LoadReport, breakdowns: &'a [StepBreakdown]) -> Vec<(StepView<'a>, &'a Usage)> {
     let all = steps(load, breakdowns).into_iter().zip(breakdowns);

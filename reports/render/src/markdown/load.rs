@@ -23,7 +23,7 @@ pub(super) fn section(load: &LoadReport, breakdowns: &[StepBreakdown]) -> String
     };
     out.extend(steps(load, breakdowns).iter().map(|view| step_row(view, is_closed_loop(load.target_rps))));
     out += &format!("\n{DUE}\n");
-    out.extend(crate::bottleneck::left_out(breakdowns).map(|it| format!("\n{}\n", prose(&it))));
+    out.extend(crate::bottleneck::left_out(breakdowns).iter().map(|it| format!("\n{}\n", prose(it))));
     if let Some((_, found)) = crate::bottleneck::shown(load, breakdowns) {
         out += &format!("\n**Bottleneck:** {}\n\n", prose(&found.summary));
         out.extend(found.evidence.iter().map(|it| format!("- {}\n", prose(it))));

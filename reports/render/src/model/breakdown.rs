@@ -57,6 +57,10 @@ pub struct StepBreakdown {
     #[doc(hidden)]
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub left_out: Vec<String>,
+    /// Sentences about why, and what to change. Only the first step has them.
+    #[doc(hidden)]
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub refusals: Vec<String>,
     /// With `--traceparent`, the slowest first.
     #[doc(hidden)]
     #[serde(skip_serializing_if = "Vec::is_empty")]

@@ -1,10 +1,13 @@
 //! What the judges say of a run. A judge that is not named has not looked.
 
 use super::ViolationReport;
+use crate::marks::Topic;
 use serde::{Deserialize, Serialize};
 
 /// Violations that are kept of each judge: the first few tell the story.
 const MOST_PER_JUDGE: usize = 5;
+/// The judges that ask whether a system serves, and look at none of its data.
+const OF_SERVICE: [&str; 5] = ["no-stop", "starts-again", "recovery", "outage", "latency"];
 
 /// What the judges say of a run.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
@@ -42,6 +45,20 @@ impl Judged {
             .chain(objecting)
             .map(String::as_str)
             .collect()
+    }
+
+    pub(crate) fn has_checked_data(&self) -> bool {
+        self.names().iter().any(|judge| !OF_SERVICE.contains(judge))
+    }
+
+    /// Notes a step that writes, and that the load has left out without being told to.
+    #[doc(hidden)]
+    pub fn add_unsent_write(&mut self, step: &str) {
+        self.judges.push(Topic::Unsent.key(step));
+    }
+
+    pub(crate) fn unsent_writes(&self) -> Vec<&str> {
+        self.judges.iter().filter_map(|judge| Topic::Unsent.value(judge)).collect()
     }
 
     /// The evidence of one judge.

@@ -169,6 +169,8 @@ fn judge_lines(load: &LoadReport, paint: Paint) -> Vec<String> {
     }
     if let Some(text) = judged.set_aside_text() {
         lines.extend(super::wrap(&text, WIDTH - 2, 6).iter().map(|line| format!("  {line}")));
+    } else if lines.is_empty() && !judged.names().is_empty() && !judged.has_checked_data() {
+        lines.push("  history: the system has kept serving; no data was checked".to_owned());
     } else if lines.is_empty() && !judged.names().is_empty() {
         let held = paint.colour(Colour::Green, "PASS:");
         let (checkers, operations) =

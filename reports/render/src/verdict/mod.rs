@@ -32,7 +32,7 @@ pub enum HalfVerdict {
     Vacuous,
     /// No rate at or above the target was carried in all of its valid steps.
     LoadMissed,
-    /// As `LoadMissed`, but only because the generator did not keep its schedule there.
+    /// As `LoadMissed`, but only because the generator did not keep its schedule there, or has left out a write.
     LoadInvalid,
     /// The target was carried, but worse than in an earlier report.
     LoadWorse,
@@ -142,7 +142,7 @@ pub fn consistency_held(consistency: &LoadConsistency) -> bool {
     consistency.held && (consistency.acknowledged..=most).contains(&consistency.stored)
 }
 
-/// Did it stay correct under this load? `None` if nothing was read back or judged.
+/// Did it stay correct under this load? `None` if no data was read back or judged.
 pub fn correctness(load: &LoadReport) -> Option<Half> {
     let is_broken = load.consistency.as_ref().is_some_and(|found| !consistency_held(found));
     if is_broken || !load.judged.violations.is_empty() || load.unchecked.is_some() {
@@ -155,7 +155,7 @@ pub fn correctness(load: &LoadReport) -> Option<Half> {
     if let Some(found) = &load.consistency {
         parts.push(format!("every acknowledged write is stored ({})", count(found.acknowledged)));
     }
-    if !load.judged.names().is_empty() {
+    if load.judged.has_checked_data() {
         parts.push(format!("{} recorded operations passed every checker", count(load.judged.operations)));
     }
     (!parts.is_empty()).then(|| half(HalfVerdict::Held, sentence(&parts)))
@@ -179,7 +179,7 @@ pub(crate) fn writes(load: &LoadReport) -> Half {
         _ if load.judged.set_aside_text().is_some() => {
             (HalfVerdict::NotRun, load.judged.set_aside_text().unwrap_or_default())
         }
-        _ if load.judged.names().is_empty() => {
+        _ if !load.judged.has_checked_data() => {
             (HalfVerdict::NotRun, "Whether acknowledged writes survived was not checked.".to_owned())
         }
         _ => {
@@ -201,6 +201,15 @@ fn half(verdict: HalfVerdict, sentence: String) -> Half {
 
 fn judge_load(load: &LoadReport, interrupted: bool) -> Half {
     let mut half = judge_what_is_not_known(load, interrupted);
+    if let ([first, others @ ..], HalfVerdict::Held) = (&load.judged.unsent_writes()[..], half.verdict) {
+        let more = if others.is_empty() {
+            String::new()
+        } else {
+            format!(" and {}", plural(others.len() as u64, "other step"))
+        };
+        let lead = format!("Not all writes were sent: {first}{more} failed for a fresh user. Of the rest:");
+        half = Half { verdict: HalfVerdict::LoadInvalid, sentence: format!("{lead} {}", half.sentence) };
+    }
     half.sentence.extend(lateness(load));
     half.sentence.extend(load.judged.set_aside_text().map(|text| format!(" {text}")));
     for Warning { signature, text } in load.judged.warnings() {

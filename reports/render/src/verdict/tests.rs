@@ -273,3 +273,16 @@ fn a_campaign_in_which_a_fault_never_bit_shows_nothing_about_it() {
     broken.seeds[0].verdict = SeedVerdict::Violated;
     assert_eq!(judged(broken).verdict, HalfVerdict::Violated, "a broken law comes first");
 }
+
+#[test]
+fn a_load_that_has_left_out_a_write_is_no_pass() {
+    let mut load = crate::sample::report().load.unwrap();
+    load.target_rps = highest_carried(&load).unwrap().target_rps;
+    assert_eq!(judge_load(&load, false).verdict, HalfVerdict::Held);
+    load.judged.add_unsent_write("POST /install");
+    let Half { verdict, sentence } = judge_load(&load, false);
+    assert!(
+        verdict.exit_code() == 3 && sentence.contains("POST /install failed for a fresh user"),
+        "{sentence}"
+    );
+}

@@ -49,7 +49,11 @@ fn is_code(text: &str, place: &Range<usize>) -> bool {
     let is_an_expression =
         rest.starts_with(['(', '[', '.', ' ']) && name.len() < value.len() || rest.starts_with('(');
     let is_a_variable = text.split(|it| !is_of_a_name(it)).filter(|word| *word == name).count() > 1;
-    !is_quoted && name.starts_with(|first: char| !first.is_numeric()) && (is_an_expression || is_a_variable)
+    let is_a_comment = before.contains('#') || before.contains("//");
+    !is_quoted
+        && !is_a_comment
+        && name.starts_with(|first: char| !first.is_numeric())
+        && (is_an_expression || is_a_variable)
 }
 
 impl StandIns {

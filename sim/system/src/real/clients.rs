@@ -40,13 +40,13 @@ impl BuiltIn {
     }
 
     /// Before anybody else sends the flow.
-    pub(super) async fn find_users(&self, accounts: Accounts) -> Option<&Users> {
-        let users = Client::new(self.run.get()?, 1).find_users(accounts).await?;
+    pub(super) async fn find_users(&self, accounts: Accounts, unwanted: &[String]) -> Option<&Users> {
+        let users = Client::new(self.run.get()?, 1).find_users_without(accounts, unwanted).await?;
         Some(self.users.get_or_init(|| users))
     }
 
-    pub(super) fn left_out(&self) -> &[String] {
-        self.users.get().map_or(&[], |it| &it.left_out)
+    pub(super) fn users(&self) -> Option<&Users> {
+        self.users.get()
     }
 
     /// One operation of the load. In a flow, that is the next step of the visit that was answered last. In any other order,

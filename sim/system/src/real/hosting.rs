@@ -223,7 +223,7 @@ impl Host for RealHost<'_> {
     async fn with_its_flow(&self, load: &Load, workload: Arc<Workload>) -> Result<Arc<Workload>, Halt> {
         if let (Clients::BuiltIn(clients), 0) = (&self.clients[load.index], load.index) {
             let accounts = self.notes().outputs.further_accounts(load);
-            let users = clients.find_users(accounts).await;
+            let users = clients.find_users(accounts, &load.spec.leave_out).await;
             users
                 .iter()
                 .flat_map(|it| &it.bodies)

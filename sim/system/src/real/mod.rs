@@ -154,7 +154,7 @@ impl RealLoad {
         }
         let machines = self.system.machines.len();
         let plural = if machines == 1 { "" } else { "s" };
-        options.name = Some(format!("{}: {machines} real machine{plural}", self.system.name));
+        options.name = Some(format!("{}: {machines} real machine{plural}", self.system.application));
         let (most, step) =
             (history::most_operations(workload.workload.kind), options.settle_seconds + options.step_seconds);
         let operations = match (options.count, &options.schedule) {

@@ -6,8 +6,8 @@ use futures::future::BoxFuture;
 use parking_lot::Mutex;
 use seedstorm_load::connection::Failure;
 use seedstorm_load::{Arrival, Driver, Options, User};
-use seedstorm_workloads::Ending;
 use seedstorm_workloads::journal::{Call, NOT_CONNECTED};
+use seedstorm_workloads::{Ending, Users};
 use serde_json::Value;
 use std::fmt;
 use std::sync::Arc;
@@ -77,8 +77,8 @@ impl Source {
         })
     }
 
-    pub(super) fn left_out(&self) -> &[String] {
-        if let Source::BuiltIn { clients, .. } = self { clients.left_out() } else { &[] }
+    pub(super) fn users(&self) -> Option<&Users> {
+        if let Source::BuiltIn { clients, .. } = self { clients.users() } else { None }
     }
 
     fn timeout(&self) -> Duration {

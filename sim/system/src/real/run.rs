@@ -18,6 +18,7 @@ use reports::record::RunRecord;
 use reports::record::usage::Usage;
 use seedstorm_load::{Hooks, LoadError, Machine, Options, Progress, Started, Workload};
 use seedstorm_workloads::spec::Kind;
+use seedstorm_workloads::{Refused, Users};
 use std::collections::BTreeSet;
 use std::fs::File;
 use std::io;
@@ -78,9 +79,12 @@ fn enter(network: &File) {
     }
 }
 
-fn runtime(cluster: &Cluster) -> io::Result<Runtime> {
-    let (network, mut builder) =
-        (cluster.clients.network.try_clone()?, tokio::runtime::Builder::new_multi_thread());
+fn runtime(cluster: &Cluster) -> Result<Runtime, LoadError> {
+    let not_started = |source: io::Error| LoadError::Start { what: "the clients' runtime", source };
+    let (network, mut builder) = (
+        cluster.clients.network.try_clone().map_err(not_started)?,
+        tokio::runtime::Builder::new_multi_thread(),
+    );
     let threads = std::thread::available_parallelism().map_or(1, usize::from).min(4);
     builder
         .worker_threads(threads)
@@ -88,6 +92,7 @@ fn runtime(cluster: &Cluster) -> io::Result<Runtime> {
         .on_thread_start(move || enter(&network))
         .enable_all()
         .build()
+        .map_err(not_started)
 }
 
 /// The clients for the system's thread, and the same for the engine.
@@ -118,10 +123,10 @@ pub(super) fn run(
     progress: &dyn Progress,
 ) -> Result<LoadResults, LoadError> {
     let load = real.system.loads.first().ok_or(RealError::NoWorkload)?;
+    check_what_is_left_out(load)?;
     make_its_directory(real)?;
     let cluster = &Cluster::new(real, options.seed)?;
-    let runtime =
-        &runtime(cluster).map_err(|source| LoadError::Start { what: "the clients' runtime", source })?;
+    let runtime = &runtime(cluster)?;
     let all = real.system.loads.iter().map(|load| clients(real, load, (cluster, runtime), options));
     let (clients, mut sources): (Vec<Clients>, Vec<Source>) = all.unzip();
     let mut options = options.clone();
@@ -178,19 +183,36 @@ pub(super) fn run(
     results.load.consistency =
         final_reads_ns.and_then(|moment| stored_writes(&cluster.history.entries(), moment));
     observer.iter().for_each(|it| results.breakdowns.iter_mut().for_each(|step| it.complete(step)));
-    name_what_was_left_out(&mut results, &source, (real, cluster));
     complete(&mut results.load, &hooks, real, &record);
+    source.users().inspect(|users| name_what_was_left_out(&mut results, users, (real, cluster)));
     Ok(results)
 }
 
-fn name_what_was_left_out(
-    results: &mut LoadResults,
-    source: &Source,
-    (real, cluster): (&RealLoad, &Cluster),
-) {
+fn name_what_was_left_out(results: &mut LoadResults, users: &Users, (real, cluster): (&RealLoad, &Cluster)) {
     let hide = |name: &String| cluster.notes.lock().outputs.secrets(&real.system).hide(name);
-    let left_out = Vec::from_iter(source.left_out().iter().map(hide));
+    let left_out = Vec::from_iter(users.left_out.iter().map(hide));
     results.breakdowns.iter_mut().for_each(|step| step.left_out.clone_from(&left_out));
+    if let Some(first) = results.breakdowns.first_mut() {
+        first.refusals = Refused::sentences(&users.refused).iter().map(hide).collect();
+    }
+    for step in users.refused.iter().filter(|step| step.writes) {
+        results.load.judged.add_unsent_write(&hide(&step.name));
+    }
+}
+
+fn check_what_is_left_out(load: &Load) -> Result<(), LoadError> {
+    let is_a_step = |name: &&String| load.workload.flow().iter().any(|step| step.name == **name);
+    if let Some(name) = load.spec.leave_out.iter().find(|name| !is_a_step(name)) {
+        let reason =
+            format!("names {name:?}, which is no step. `seedstorm test --dry-run` shows their names");
+        return Err(LoadError::Option { option: "`leave_out`", reason });
+    }
+    let steps = load.workload.flow();
+    if !steps.is_empty() && steps.iter().all(|step| load.spec.leave_out.contains(&step.name)) {
+        let reason = "names every step, so there is nothing to send".to_owned();
+        return Err(LoadError::Option { option: "`leave_out`", reason });
+    }
+    Ok(())
 }
 
 fn make_its_directory(real: &RealLoad) -> Result<(), RealError> {

@@ -23,6 +23,7 @@ mod generators;
 mod health;
 mod listed;
 mod members;
+mod refused;
 mod route;
 mod session;
 #[cfg(test)]
@@ -38,6 +39,7 @@ pub use client::{Client, Ending};
 pub use extra::{Sent, Wish};
 pub use members::Members;
 use parking_lot::Mutex;
+pub use refused::Refused;
 use seedstorm_load::{ScriptRun, SiteCookies};
 use seedstorm_template::Random;
 use std::collections::{BTreeMap, BTreeSet};

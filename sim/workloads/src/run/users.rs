@@ -5,6 +5,7 @@
 //! A value with which it works is changed in all later steps too, as the name of a sign-up is in its login.
 
 use super::Client;
+use super::refused::Refused;
 use crate::flows::{Edit, Reply, Walk};
 use rt::time::{Instant, sleep};
 use seedstorm_load::walk::{Field, fields};
@@ -40,6 +41,8 @@ enum Own {
     Drawn(String),
     /// It may be the name or the password of an account.
     Login(Field),
+    /// It was typed, and a reply may show it beside an id.
+    Label(String),
 }
 
 /// How the visit is sent by many. It has no `Debug`: it may hold secrets.
@@ -52,8 +55,10 @@ pub struct Users {
     accounts: Accounts,
     /// Sentences about what was found.
     pub notes: Vec<String>,
-    /// The names of the steps that have not worked twice.
+    /// The names of the steps that have not worked twice, or that the user has left out.
     pub left_out: Vec<String>,
+    /// Those of the first kind.
+    pub refused: Vec<Refused>,
     /// Those of the first visit's requests, whose secrets a server may repeat in its own calls.
     pub bodies: Vec<String>,
 }
@@ -123,11 +128,17 @@ impl Users {
                 word.clone(),
                 format!("{}{:0DIGITS$x}", &word[..word.len() - DIGITS], number % (1 << 24)),
             )),
+            Own::Label(_) => None,
             Own::Login(field) => {
                 account?.iter().find(|it| field.has(&it.0)).map(|it| field.replacement(&field.spelled(&it.1)))
             }
         };
+        let label = |own: &Own| match own {
+            Own::Label(text) => Some((text.clone(), tagged(text, number))),
+            _ => None,
+        };
         Edit {
+            labels: values.iter().filter_map(label).collect(),
             replacements: values.iter().filter_map(replacement).collect(),
             spares_words: true,
             ..Edit::default()
@@ -151,6 +162,7 @@ impl Users {
                 Own::Typed(typed) => {
                     let is_it = |it: &&Field| it.has(&typed.value) || typed.has(&it.value);
                     all.extend(fields.iter().filter(is_it).cloned().map(Own::Typed));
+                    all.push(Own::Label(typed.text()));
                     all.extend(in_paths(&|it| typed.has(it) || typed.has(&decoded(it))));
                 }
                 Own::InPath(_, name) => all.extend(in_paths(&|it| it == name)),
@@ -255,17 +267,16 @@ impl Client {
     }
 
     /// Tries a step with more and more values of its own, until it is answered as it first was. It gives those
-    /// that were needed beyond the known ones.
+    /// that were needed beyond the known ones, or else a refusal.
     async fn settle(
         &mut self,
         users: &Users,
         probe: &mut Probe,
         index: usize,
-        first: &First,
-    ) -> Option<Vec<Own>> {
-        let First { reply: Some(usual), linked } = first else { return None };
+        (usual, linked): (&Reply, &[String]),
+    ) -> Result<Vec<Own>, Box<Reply>> {
         let is_safe = self.run.workload.flow[index].is_safe();
-        let (mut best, mut has_failed) = (None, false);
+        let (mut best, mut has_failed, mut refusal) = (None, false, None);
         for more in if is_safe { vec![Vec::new()] } else { candidates(usual, linked) } {
             let (values, mut walk) =
                 (users.values_in(usual, &[&probe.known[..], &more].concat()), probe.walk.clone());
@@ -281,22 +292,32 @@ impl Client {
             has_failed |= reply.as_ref().is_some_and(is_a_server_error);
             let is_alike = reply.as_ref().is_none_or(|it| is_like(it, usual, &tag(probe.number)));
             // What has been created may be replaced, with a 200 after a 201.
-            if is_alike || best.is_none() && reply.is_some_and(|it| is_a_2xx(&it) && is_a_2xx(usual)) {
+            if is_alike || best.is_none() && reply.as_ref().is_some_and(is_a_2xx) && is_a_2xx(usual) {
                 best = Some((walk, more));
             }
             if is_alike {
                 break;
             }
+            // The try that has got the usual status has come furthest.
+            if refusal.is_none() || reply.as_ref().is_some_and(|it| it.status == usual.status) {
+                refusal = reply;
+            }
         }
         // A step at which the server fails stays, so that the load counts its errors.
-        let (walk, more) = best.or_else(|| has_failed.then(|| (probe.walk.clone(), Vec::new())))?;
+        let best = best.or_else(|| has_failed.then(|| (probe.walk.clone(), Vec::new())));
+        let (walk, more) = best.ok_or_else(|| refusal.unwrap_or_default())?;
         probe.walk = walk;
         probe.known.extend(more.iter().cloned());
-        Some(more)
+        Ok(more)
     }
 
     /// It has to be the first to send the visit. `None` if no step works twice.
     pub async fn find_users(&mut self, accounts: Accounts) -> Option<Users> {
+        self.find_users_without(accounts, &[]).await
+    }
+
+    /// The same, where only the first visit has the steps with the `unwanted` names.
+    pub async fn find_users_without(&mut self, accounts: Accounts, unwanted: &[String]) -> Option<Users> {
         let (workload, mut walk, mut users) =
             (self.run.workload.clone(), Walk::default(), Users { accounts, ..Users::default() });
         let ([mut ahead, mut behind], mut names) = ([1, 2].map(Probe::new), Vec::new());
@@ -304,13 +325,19 @@ impl Client {
             let step = &workload.flow[index];
             // Its conditions may hold in another visit.
             let Some(usual) = &first.reply else {
-                users.steps.push((index, Vec::new()));
+                users.steps.extend((!unwanted.contains(&step.name)).then(|| (index, Vec::new())));
                 continue;
             };
             users.bodies.push(usual.sent[1].clone());
             // A step that has never worked is broken, and stays so that the load counts its errors.
-            if usual.failure.is_none() {
-                let Some(more) = self.settle(&users, &mut ahead, index, &first).await else {
+            let (is_wanted, first) = (!unwanted.contains(&step.name), (usual, &first.linked[..]));
+            if usual.failure.is_none() || !is_wanted {
+                let more = match is_wanted {
+                    true => self.settle(&users, &mut ahead, index, first).await.map_err(Some),
+                    false => Err(None),
+                };
+                let Ok(more) = more else {
+                    users.refused.extend(more.err().flatten().map(|reply| Refused::new(step, usual, &reply)));
                     users.left_out.push(step.name.to_string());
                     for (name, value) in
                         step.gives.iter().filter_map(|it| Some((*it, walk.value(step, *it)?)))
@@ -320,14 +347,14 @@ impl Client {
                     }
                     continue;
                 };
-                let more = self.settle(&users, &mut behind, index, &first).await.unwrap_or_else(|| {
+                let more = self.settle(&users, &mut behind, index, first).await.unwrap_or_else(|_| {
                     behind.known.extend(more.iter().cloned());
                     more
                 });
                 names.extend(more.iter().map(|it| match it {
                     Own::Typed(field) => format!("`{}` in `{}`", field.name, step.name),
                     Own::InPath(..) => format!("name in the path of `{}`", step.name),
-                    _ => format!("key in `{}`", step.name),
+                    _ => format!("random key in `{}`", step.name),
                 }));
             }
             users.steps.push((index, users.values_in(usual, &behind.known)));
@@ -336,12 +363,7 @@ impl Client {
         users
             .notes
             .extend((!names.is_empty()).then(|| format!("each visit has its own {}", names.join(", "))));
-        users.notes.extend((!users.left_out.is_empty()).then(|| {
-            format!(
-                "the load leaves out the steps that did not work twice: `{}`",
-                users.left_out.join("`, `")
-            )
-        }));
+        users.notes.extend(Refused::sentences(&users.refused));
         (!users.steps.is_empty()).then_some(users)
     }
 

@@ -128,6 +128,9 @@ pub struct WorkloadSpec {
     /// For flows: reads, tables and columns that are not compared, as a finding names them, such as "GET /audit-log".
     #[serde(default)]
     pub ignore: Vec<String>,
+    /// For flows: the names of the steps that a load sends only in its first visit, such as an installer.
+    #[serde(default)]
+    pub leave_out: Vec<String>,
     /// For flows: the percentage by which a step may make more statements than in the report of --baseline.
     pub max_statement_growth: Option<u64>,
     /// Files and directories for the `command`, by their paths on its machine.

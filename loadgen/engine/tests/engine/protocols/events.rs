@@ -46,6 +46,43 @@ fn events_are_timed_until_their_stream_ends_or_enough_have_come() {
 }
 
 #[test]
+fn a_stream_that_ends_in_an_error_is_one_unless_its_scenario_allows_that() {
+    let server = Server::answering(|_| {
+        ([("content-type", "text/event-stream")], "data: 1\n\nevent: error\ndata: busy\n\n").into_response()
+    });
+    let finished = load(&[&server.url("/")]);
+    assert!(finished.code == 3 && finished.text.contains("events end in an error"), "{}", finished.text);
+    for (allows_errors, successes) in [(false, 0), (true, 5)] {
+        let scenario = tempfile::NamedTempFile::new().unwrap();
+        std::fs::write(&scenario, format!("[[request]]\npath = '/'\nallow_errors = {allows_errors}"))
+            .unwrap();
+        let finished = load(&[&server.url("/"), "--scenario", scenario.path().to_str().unwrap()]);
+        assert_eq!(finished.breakdown.requests[0].ok, successes);
+    }
+}
+
+#[test]
+fn compressed_events_count_although_they_are_not_timed() {
+    let server = Server::answering(|_| {
+        let mut packer = flate2::write::GzEncoder::new(Vec::new(), flate2::Compression::best());
+        std::io::Write::write_all(&mut packer, "data: 1\n\n".repeat(30).as_bytes()).unwrap();
+        let headers = [("content-type", "text/event-stream"), ("content-encoding", "gzip")];
+        (headers, packer.finish().unwrap()).into_response()
+    });
+    assert_eq!(load(&[&server.url("/"), "--events", "3"]).breakdown.requests[0].ok, 5);
+}
+
+#[test]
+fn the_trace_of_a_scenario_gives_way_to_the_one_that_is_listed() {
+    let (server, scenario) = (Server::start(), tempfile::NamedTempFile::new().unwrap());
+    std::fs::write(&scenario, "[[request]]\npath = '/'\nheaders.traceparent = 'recorded'").unwrap();
+    let finished =
+        load(&[&server.url("/"), "--traceparent", "--scenario", scenario.path().to_str().unwrap()]);
+    let sent = String::from_iter(server.received().iter().map(|it| it.header("traceparent")));
+    assert!(!sent.contains("recorded") && sent.contains(&finished.breakdown.slowest[0].trace_id), "{sent}");
+}
+
+#[test]
 fn events_are_timed_over_http2_too() {
     let runtime = tokio::runtime::Runtime::new().expect("a runtime");
     let server = runtime.block_on(Listener::start(async |stream, _| {

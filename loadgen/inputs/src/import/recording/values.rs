@@ -4,11 +4,11 @@ use super::form::{self, decoded, form_decoded, separator};
 use super::origins::Origins;
 use super::pages::is_token;
 use super::{Exchange, Payload, header, hosts, multipart};
-use crate::has_only_errors;
 use crate::import::draft::{Body, FORM, Message, Part, Purpose, Sign, Step};
 use crate::import::nouns::id_of;
 use crate::import::secrets::{Secrets, holds_secret, is_secret};
 use crate::import::text::Text;
+use crate::{ends_in_an_error, has_only_errors};
 use regex::Regex;
 use serde::de::IgnoredAny;
 use serde_json::Value;
@@ -120,10 +120,9 @@ impl Values<'_> {
                 Some(301..=303 | 307 | 308) => None,
                 Some(_) => exchange.message.is_none().then_some(false),
             },
-            allows_errors: exchange
-                .response
-                .as_ref()
-                .is_some_and(|it| it.status < 300 && has_only_errors(&it.body)),
+            allows_errors: exchange.response.as_ref().is_some_and(|it| {
+                it.status < 300 && (has_only_errors(&it.body) || ends_in_an_error(&it.body))
+            }),
             message: exchange.message.clone(),
             ..Step::default()
         };

@@ -71,7 +71,10 @@ fn a_search_does_not_go_beyond_a_rate_that_is_missed() {
     sandbox
         .run(&arguments(&server, "--highest --slo max<1us -z 100ms --settle 0s --allow-late"))
         .exits_with(3);
-    assert_eq!(steps(&sandbox).0.iter().map(|step| step.target_rps).collect::<Vec<_>>(), [50.0, 50.0]);
+    assert_eq!(
+        steps(&sandbox).0.iter().map(|step| step.target_rps).collect::<Vec<_>>(),
+        [50.0, 50.0, 13.0, 3.0, 1.0]
+    );
     assert_eq!(sandbox.report("load.json").load.unwrap().knees[0].rps, None);
 }
 

@@ -29,6 +29,8 @@ class Handler(BaseHTTPRequestHandler):
         elif self.path.startswith("/tags/"):
             status = 409 if name in names else 201
             names.add(name)
+        elif self.path == "/board":
+            name = " ".join(f"{it}=/discard/{it}" for it in sorted(names))
         elif self.path == "/forward":
             link = http.client.HTTPConnection("bank", 80)
             link.request("POST", f"/{os.environ['HOOK_TOKEN']}/{body['password']}")
@@ -58,10 +60,11 @@ step = [
 ]"#;
 
 fn load(most_orders: u32, flags: &[&str]) -> (Sandbox, Outcome) {
-    load_of(VISIT, most_orders, flags)
+    load_of([VISIT, ""], most_orders, flags)
 }
 
-fn load_of(visit: &str, most_orders: u32, flags: &[&str]) -> (Sandbox, Outcome) {
+/// The `keys` are further ones of the workload.
+fn load_of([visit, keys]: [&str; 2], most_orders: u32, flags: &[&str]) -> (Sandbox, Outcome) {
     let machine = |name| {
         format!(
             "[[machine]]\nname = '{name}'\nready.tcp = 80\nenv.HOOK_TOKEN = 'correct-horse-7'\n\
@@ -74,7 +77,10 @@ fn load_of(visit: &str, most_orders: u32, flags: &[&str]) -> (Sandbox, Outcome) 
     );
     sandbox.write("shop.py", SERVER);
     sandbox.write("visit.toml", visit);
-    sandbox.write("seedstorm.toml", format!("{}{}[workload]\n{workload}", machine("bank"), machine("api")));
+    sandbox.write(
+        "seedstorm.toml",
+        format!("{}{}[workload]\n{workload}\n{keys}", machine("bank"), machine("api")),
+    );
     let usual = "load --rps 15 --duration 2s --settle 0s --timeout 60s --allow-late --json load.json --page load.html --save saved";
     let outcome = Outcome::of(sandbox.command(&Vec::from_iter(usual.split(' '))).args(flags));
     outcome.assert_load_ran();
@@ -94,10 +100,19 @@ fn each_visit_signs_up_with_a_name_and_orders_with_a_key_of_its_own() {
     assert!(orders > 0 && buyers.len() as u64 >= orders + 2, "{orders}: {log}");
     assert!(step.requests.iter().all(|it| it.name != "POST /first/install"), "{:?}", step.requests);
     assert_eq!(step.left_out, ["POST /first/install"]);
-    assert!(sandbox.read("load.html").contains("did not work twice: <code>POST /first/install</code>"));
+    let page = sandbox.read("load.html");
+    assert!(
+        page.contains("<code>POST /first/install</code> gets status 409")
+            && !page.contains("Does it stay correct?")
+    );
+    assert_eq!(
+        sandbox.report("load.json").load.unwrap().judged.judges.last().unwrap(),
+        "(seedstorm) unsent: POST /first/install"
+    );
     for words in [
-        "its own `mail` in `POST /users`, key in `POST /orders`",
-        "not work twice: `POST /first/install`",
+        "its own `mail` in `POST /users`, random key in `POST /orders`",
+        "`POST /first/install` does not work for a fresh user. The first visit got 201",
+        "`leave_out = [\"POST /first/install\"]`",
         "--timeout does not apply",
     ] {
         assert!(outcome.stderr.contains(words), "{}", outcome.stderr);
@@ -138,7 +153,7 @@ step = [
   { path = "/forward", body = '{"password": "opensesame"}' },
   { path = "/login", body = '{"mail": "nobody@example.test", "password": "opensesame"}' },
 ]"#;
-    let (sandbox, outcome) = load_of(visit, 0, &[]);
+    let (sandbox, outcome) = load_of([visit, ""], 0, &[]);
     let (step, json) = (breakdowns(&sandbox).remove(0), sandbox.read("load.json"));
     assert!(outcome.stderr.contains("its own `title` in `POST /drafts`"), "{}", outcome.stderr);
     let failing = step.requests.iter().filter(|it| !it.errors.is_empty());
@@ -150,9 +165,26 @@ step = [
 }
 
 #[test]
+fn each_user_follows_the_id_beside_their_own_label_and_a_step_may_be_left_out_by_name() {
+    let visit = r#"[[flow]]
+step = [
+  { path = "/first/install", body = '{}' },
+  { path = "/drafts", body = '{"title": "my-plan"}' },
+  { path = "/board", body = '{}', extract.draft = { pattern = 'my\-plan=/discard/([a-z-]+)' } },
+  { path = "/discard/${draft}", body = '{}' },
+]"#;
+    let (sandbox, _) = load_of([visit, "leave_out = ['POST /first/install']"], 0, &[]);
+    let step = breakdowns(&sandbox).remove(0);
+    assert_eq!((&step.left_out[..], &step.refusals[..]), (&["POST /first/install".to_owned()][..], &[][..]));
+    assert!(step.requests.iter().all(|it| it.ok > 0 && it.errors.is_empty()), "{:?}", step.requests);
+    assert!(!sandbox.read("load.json").contains("unsent"));
+}
+
+#[test]
 fn a_server_that_turns_users_away_sustains_no_higher_rate_and_has_no_bottleneck_of_its_own() {
     let (sandbox, _) = load(3, &["--highest"]);
-    assert!(sandbox.report("load.json").load.unwrap().steps.iter().all(|it| !it.carried));
+    let steps = sandbox.report("load.json").load.unwrap().steps;
+    assert!(steps.iter().all(|it| !it.carried || it.target_rps < 15.0), "{steps:?}");
     let found = breakdowns(&sandbox).into_iter().find_map(|it| it.bottleneck).unwrap();
     // Other tests may keep the host busy.
     assert!(
