@@ -98,7 +98,8 @@ def add_optimistically(db):
     """An attempt takes an id, and starts again if another has added an item since."""
     while True:
         count = db.execute("SELECT count(*) FROM item").fetchall()[0][0]
-        key = db.execute("UPDATE cell SET value = value + 1 WHERE name = 'votes' RETURNING value").fetchall()[0][0]
+        take = "UPDATE cell SET value = value + 1 WHERE name = 'votes' RETURNING value + 100"
+        key = db.execute(take).fetchall()[0][0]
         insert = "INSERT INTO item SELECT ?, 'lamp', 0 WHERE (SELECT count(*) FROM item) = ?"
         if db.execute(insert, [key, count]).rowcount:
             return 200, {"id": key}
@@ -209,7 +210,8 @@ def get(db, name, argument):
     elif name == "hashed":
         return [{"id": row[0]} for row in db.execute("SELECT id FROM item ORDER BY id % 2 = 0, id DESC")]
     elif name == "label":
-        return {"label": f"lamp number {argument}"}
+        older = db.execute("SELECT id FROM item WHERE id < ?", [int(argument)]).fetchall()
+        return {"label": "a further lamp" if older else "the first lamp"}
     elif name == "page":
         return [{"id": row[0]} for row in db.execute("SELECT id FROM item")]
     return {"parts": db.execute("SELECT name FROM part WHERE item = ?", [int(argument)]).fetchall()}
