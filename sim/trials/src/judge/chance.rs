@@ -120,15 +120,16 @@ impl Judge<'_> {
         Ok(damage)
     }
 
-    /// Whether a step with a form has no effect after a restart, as if the token of that had been in memory.
+    /// Whether a step has no effect after a restart, as if the token of its form or its session had been in memory.
     fn may_lack_a_token(&self, [usual, restarted]: [Seen<'_>; 2]) -> Asked<bool> {
         let idle = self.reference(&[], Depth::Shown)?;
         let effect = |run| {
             let stored = self.difference(run, idle, Depth::Shown)?.into_iter().filter(is_stored);
             Ok(BTreeSet::from_iter(stored.map(|change| change.location)))
         };
-        Ok(!self.rehearsal().forms_of(self.setting.step).is_empty()
-            && !effect(usual)?.is_subset(&effect(restarted)?))
+        let (rehearsal, step) = (self.rehearsal(), self.setting.step);
+        let has_a_token = !rehearsal.forms_of(step).is_empty() || !rehearsal.login_before(step).is_empty();
+        Ok(has_a_token && !effect(usual)?.is_subset(&effect(restarted)?))
     }
 
     /// Drops the changes of the `damage`, and tells the report `what` was left out.

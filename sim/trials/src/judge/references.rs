@@ -300,11 +300,18 @@ impl<'a> Judge<'a> {
         let may_help =
             !damage.changes.is_empty() && (depth > Depth::Stored || !self.is_beyond_masks(&damage));
         if let Some((order, _)) = numbered.filter(|_| may_help).cloned() {
-            for request in order {
-                let second = self.fresh(&request)?.unwrap_or_else(|| request.clone());
+            for request in &order {
+                // A rival with values of its own takes effect where a repetition would not.
+                let is_a_variant = |other: &&Request| {
+                    other.step == request.step && other.replacements != request.replacements
+                };
+                let second = match order.iter().find(is_a_variant) {
+                    Some(variant) => variant.clone(),
+                    None => self.fresh(request)?.unwrap_or_else(|| request.clone()),
+                };
                 let (once, twice) = (
-                    self.reference(std::slice::from_ref(&request), depth)?,
-                    self.reference(&[request, second], depth)?,
+                    self.reference(std::slice::from_ref(request), depth)?,
+                    self.reference(&[request.clone(), second], depth)?,
                 );
                 self.learn(depth, MaskSource::Counting([once.0, twice.0]));
             }

@@ -4,6 +4,7 @@ use super::Player;
 use super::user::{ask, insist, is_unserved};
 use crate::lab::Lab;
 use crate::observation::{Answer, Observation};
+use crate::rehearsal::Credentials;
 use crate::scene::{Fault, Request, Scene, Variation};
 use crate::state::{STATUS, State, Table, of_body};
 use rt::time::Instant;
@@ -138,7 +139,7 @@ impl<L: Lab> Player<'_, L> {
         // A `POST` that ends the visit and seems to read may be its logout.
         let last =
             Vec::from_iter(reads.extract_if(.., |it| *it + 1 == steps.len() && !profiles[*it].is_safe));
-        let (writing, plain): (Vec<usize>, Vec<usize>) =
+        let (mut writing, plain): (Vec<usize>, Vec<usize>) =
             reads.iter().partition(|it| profiles[**it].may_write());
         if scene.variation == Variation::OtherRandomness {
             let harmless = plain
@@ -149,6 +150,12 @@ impl<L: Lab> Player<'_, L> {
             let (pages, others): (Vec<usize>, _) = harmless.partition(|read| profiles[**read].is_safe);
             self.read_each(&pages, &mut walks, &reading, &mut Observation::default()).await;
             reading.doubled = others;
+        }
+        if let Some(place) = writing.iter().position(|read| self.is_the_only_sign_of_a_logout(*read, &walks))
+        {
+            reading.keeps_links = true;
+            self.read_each(&[writing.remove(place)], &mut walks, &reading, seen).await;
+            reading.keeps_links = false;
         }
         let linked = self.lacking_a_value(&plain, &walks);
         self.read_each(&plain, &mut walks, &reading, seen).await;
@@ -165,6 +172,13 @@ impl<L: Lab> Player<'_, L> {
         }
         let rest = [self.lacking_a_value(&linked, &walks), writing].concat();
         self.read_the_rest([rest, last], &mut walks, reading, seen).await;
+    }
+
+    /// Whether a read can be sent now, and no other would show that the user has to log in again.
+    fn is_the_only_sign_of_a_logout(&self, read: usize, walks: &[Walk]) -> bool {
+        let is_its_own = |known: &Credentials| known.probe == read && !known.refusal.lacks.is_empty();
+        self.rehearsal.credentials.as_ref().is_some_and(is_its_own)
+            && self.lacking_a_value(&[read], walks).is_empty()
     }
 
     /// In the order in which they are sent.

@@ -26,7 +26,10 @@ impl<L: Lab> Player<'_, L> {
     /// What the user has after a restart or a day, either of which may have ended their session.
     pub(super) async fn logged_in_again(&self, scene: &Scene) -> Walk {
         let mut walk = self.walk.clone();
-        let is_logged_out = self.is_probe_refused(&walk).await;
+        // If only writes need the session, no read can tell.
+        let is_untold =
+            self.rehearsal.credentials.as_ref().is_some_and(|it| !self.rehearsal.profiles[it.probe].shows);
+        let is_logged_out = scene.reloads_first && is_untold || self.is_probe_refused(&walk).await;
         if is_logged_out {
             self.log_in(&mut walk).await;
         }

@@ -218,9 +218,9 @@ def get(db, name, argument):
 
 
 class Handler(BaseHTTPRequestHandler):
-    def answer(self, status, body):
+    def answer(self, status, body, header=""):
         data = body if isinstance(body, bytes) else json.dumps(body).encode()
-        self.wfile.write(b"HTTP/1.0 %d X\r\ncontent-length: %d\r\n\r\n%s" % (status, len(data), data))
+        self.wfile.write(f"HTTP/1.0 {status} X\r\n{header}content-length: {len(data)}\r\n\r\n".encode() + data)
 
     def route(self):
         return [*self.path.removesuffix("?log").split("/")[1:], ""][:2]
@@ -230,7 +230,8 @@ class Handler(BaseHTTPRequestHandler):
             if self.path.endswith("?log"):
                 db.execute("INSERT INTO access VALUES (?)", [self.path])
             is_withheld = self.route()[0] == "fresh" and self.headers["cache-control"] != "no-cache"
-            self.answer(200, {} if is_withheld else get(db, *self.route()))
+            cookie = f"set-cookie: session={TOKEN}\r\n" if self.path == "/welcome" else ""
+            self.answer(200, {} if is_withheld or cookie else get(db, *self.route()), cookie)
 
     def do_POST(self):
         with connect() as db:
@@ -241,7 +242,8 @@ class Handler(BaseHTTPRequestHandler):
                 return self.answer(400, {})
             if key and has(db, key):
                 return self.answer(int(key[-3:]), {})
-            reply = post(db, *self.route())
+            name, argument = self.route()
+            reply = post(db, name, argument or self.headers.get("cookie", "").removeprefix("session="))
             if key:
                 add(db, key)
             db.commit()

@@ -168,6 +168,9 @@ fn a_form_whose_token_ends_with_a_restart_hides_no_damage_and_makes_none_of_a_dr
             application(technique, "broken", &[form, "POST /dye/${token}", "GET /cell/colour"]);
         sandbox.test(&file, 6, 0);
     }
+    // Here the token is a cookie, which no read needs.
+    let (sandbox, file) = application("races", "broken", &["GET /welcome", "POST /dye", "GET /cell/colour"]);
+    sandbox.test(&file, 6, 0);
 }
 
 #[test]
