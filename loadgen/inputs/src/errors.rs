@@ -47,11 +47,14 @@ pub fn ends_in_an_error(stream: &str) -> bool {
     };
     let events = text.rsplit("\n\n").map(|event| [field(event, "event"), field(event, "data")]);
     let mut latest_first = events.filter(|fields| fields.iter().any(|value| !value.is_empty()));
-    let is_an_error = |[kind, data]: &[String; 2]| kind == "error" || has_only_errors(data);
+    // A stream of statistics may count its errors.
+    let is_a_count = |data: &str| serde_json::from_str(data).is_ok_and(|it: Value| it["errors"].is_number());
+    let is_an_error =
+        |[kind, data]: &[String; 2]| kind == "error" || has_only_errors(data) && !is_a_count(data);
     let Some(last) = latest_first.next() else { return false };
     let word = last[1].trim_matches(['[', ']', '{', '}']);
     let may_close =
-        word.is_empty() || word.len() < last[1].len() && word.bytes().all(|it| it.is_ascii_uppercase());
+        word.bytes().all(|it| it.is_ascii_uppercase()) && (word.len() < last[1].len() || !last[0].is_empty());
     is_an_error(&last) || may_close && latest_first.next().is_some_and(|event| is_an_error(&event))
 }
 
@@ -68,6 +71,8 @@ mod tests {
             ("data: {\"error\":\ndata: \"busy\"}|event: done\ndata: {}|", true),
             ("event: error\ndata: 1|data: {\"text\":\"a\"}|", false),
             ("data: {\"text\":\"error\",\"error\":null}|data: [DONE]|", false),
+            ("event: error\ndata: busy|event: done\ndata: DONE|", true),
+            ("data: {\"errors\":3,\"warnings\":0}|", false),
             ("event: errors\ndata: event: error|", false),
             ("event: error\ndata: busy|data: Hello|", false),
             ("", false),

@@ -29,7 +29,7 @@ Exit codes:
   1  a checker or a scenario's [[verify]] found a violation, such as a lost write
   2  usage error, harness error, or interrupted before there was a result
   3  the rate or an --slo limit was missed, the result is worse than --baseline, or the generator
-     could not keep its schedule (INVALID: the results then say nothing about the target)";
+     could not keep its schedule or send a step that writes (INVALID: no verdict on the target)";
 
 /// Send open-loop HTTP load to a URL and report latencies and errors
 #[derive(Clone, Debug, clap::Args)]

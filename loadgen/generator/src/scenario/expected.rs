@@ -121,6 +121,18 @@ impl Expected {
         Some(answer.with_plain_body(text.into()))
     }
 
+    /// The values of the `answer` for the names whose patterns have none of the `labels`.
+    pub(super) fn unlabelled(
+        &self,
+        answer: &Answer,
+        jar: &Jar,
+        labels: &[(String, String)],
+    ) -> Vec<(usize, String)> {
+        let response = Response::new(answer, jar);
+        let others = self.extract.iter().filter(|(_, place)| !labels.iter().any(|it| place.looks_for(&it.0)));
+        others.filter_map(|(name, place)| Some((*name, place.find(&response).ok()?))).collect()
+    }
+
     /// Checks a response, and gives what is to be kept of it: numbers of names, and their values.
     pub(super) fn check(
         &self,

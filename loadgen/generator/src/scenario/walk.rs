@@ -355,6 +355,9 @@ impl Visitor {
                 .or(diverted_by.map(|_| message.path.clone()));
             let mut check = |answer: &Answer| call.expected.check(answer, &jar, &mut visit.context);
             let by_label = call.expected.relabelled(&answer, &edit.labels).and_then(|own| check(&own).ok());
+            // Of two values for one name, the later one is kept.
+            let by_label =
+                by_label.map(|found| [found, call.expected.unlabelled(&answer, &jar, &edit.labels)].concat());
             by_label.map_or_else(|| check(&answer), Ok).map_err(|refusal| {
                 let wanted = call.expected.instead_of(answer.status);
                 let quoted = session.quote(call, (&message, &answer), &jar, &visit);

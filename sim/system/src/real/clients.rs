@@ -41,8 +41,9 @@ impl BuiltIn {
 
     /// Before anybody else sends the flow.
     pub(super) async fn find_users(&self, accounts: Accounts, unwanted: &[String]) -> Option<&Users> {
-        let users = Client::new(self.run.get()?, 1).find_users_without(accounts, unwanted).await?;
-        Some(self.users.get_or_init(|| users))
+        let users = Client::new(self.run.get()?, 1).find_users_without(accounts, unwanted).await;
+        // A workload without a flow has neither.
+        (users.have_steps() || !users.left_out.is_empty()).then(|| self.users.get_or_init(|| users))
     }
 
     pub(super) fn users(&self) -> Option<&Users> {

@@ -17,7 +17,7 @@ use seedstorm_load::{CancelToken, Started};
 use seedstorm_plan::model::Step;
 use seedstorm_template::secrets::Secrets;
 use seedstorm_workloads::journal::Entry;
-use seedstorm_workloads::{Ending, Run, Workload};
+use seedstorm_workloads::{Ending, Refused, Run, Users, Workload};
 use std::cell::Cell;
 use std::sync::{Arc, mpsc};
 use std::time::{Duration, Instant};
@@ -66,6 +66,21 @@ pub(super) enum Abort {
 }
 
 impl RealHost<'_> {
+    /// Tells how the visit is sent by many, and halts if none of its steps can be.
+    fn tell_of(&self, users: &Users) -> Result<(), Halt> {
+        users.bodies.iter().for_each(|body| self.notes().outputs.overhear(self.system(), body));
+        let secrets = self.notes().outputs.secrets(self.system()).clone();
+        let refusals = Refused::sentences(&users.refused, &secrets);
+        if !users.have_steps() {
+            let reasons = refusals.join(". ");
+            return Err(Halt::Inconclusive(format!(
+                "no step works twice, so there is nothing to send. {reasons}"
+            )));
+        }
+        users.notes.iter().map(|note| secrets.hide(note)).chain(refusals).for_each(|note| self.tell(note));
+        Ok(())
+    }
+
     pub(super) async fn play(&self) -> Result<Conclusion, Abort> {
         let driver = Driver::new(self);
         let conclusion = rt::select! {
@@ -223,14 +238,8 @@ impl Host for RealHost<'_> {
     async fn with_its_flow(&self, load: &Load, workload: Arc<Workload>) -> Result<Arc<Workload>, Halt> {
         if let (Clients::BuiltIn(clients), 0) = (&self.clients[load.index], load.index) {
             let accounts = self.notes().outputs.further_accounts(load);
-            let users = clients.find_users(accounts, &load.spec.leave_out).await;
-            users
-                .iter()
-                .flat_map(|it| &it.bodies)
-                .for_each(|it| self.notes().outputs.overhear(self.system(), it));
-            for note in users.iter().flat_map(|it| &it.notes) {
-                let note = self.notes().outputs.secrets(self.system()).hide(note);
-                self.tell(note);
+            if let Some(users) = clients.find_users(accounts, &load.spec.leave_out).await {
+                self.tell_of(users)?;
             }
             if let Some(observer) = self.observer {
                 observer.alone_until_ns.get_or_init(|| self.now_ns());

@@ -189,11 +189,12 @@ pub(super) fn run(
 }
 
 fn name_what_was_left_out(results: &mut LoadResults, users: &Users, (real, cluster): (&RealLoad, &Cluster)) {
-    let hide = |name: &String| cluster.notes.lock().outputs.secrets(&real.system).hide(name);
+    let secrets = cluster.notes.lock().outputs.secrets(&real.system).clone();
+    let hide = |name: &String| secrets.hide(name);
     let left_out = Vec::from_iter(users.left_out.iter().map(hide));
     results.breakdowns.iter_mut().for_each(|step| step.left_out.clone_from(&left_out));
     if let Some(first) = results.breakdowns.first_mut() {
-        first.refusals = Refused::sentences(&users.refused).iter().map(hide).collect();
+        first.refusals = Refused::sentences(&users.refused, &secrets);
     }
     for step in users.refused.iter().filter(|step| step.writes) {
         results.load.judged.add_unsent_write(&hide(&step.name));

@@ -3,7 +3,7 @@
 use crate::flows::Reply;
 use seedstorm_load::walk::{Step, fields};
 use seedstorm_protocols::pattern::{is_random, replace_words};
-use seedstorm_template::secrets::{MASK, find};
+use seedstorm_template::secrets::{MASK, Secrets, find};
 
 /// Such a step. It has no `Debug`: its words may hold secrets.
 #[doc(hidden)]
@@ -12,51 +12,59 @@ pub struct Refused {
     pub name: String,
     /// As far as its method tells.
     pub writes: bool,
-    sentence: String,
-}
-
-/// Without its query, and without what may grant access.
-fn shown(path: &str) -> String {
-    replace_words(path.split('?').next().unwrap_or_default(), is_random)
+    /// Its method, its path as it was typed, and the names of its fields.
+    request: String,
+    /// What the first visit got, and what a fresh user gets.
+    outcomes: [String; 2],
 }
 
 fn outcome(reply: &Reply) -> String {
-    let place = reply.location.as_deref().map(|path| format!(" to `{}`", shown(path))).unwrap_or_default();
+    // What follows the path may grant access.
+    let path = reply.location.as_deref().and_then(|place| place.split(['?', '#', ';']).next());
+    let place = path.map(|path| format!(" to `{path}`")).unwrap_or_default();
     match &reply.failure {
-        Some((_, words)) => {
-            let hidden = find::replace(words, find::in_text(words), MASK);
-            replace_words(hidden.trim_end_matches([':', ' ', '.']), is_random)
-        }
+        Some((_, words)) => words.trim_end_matches([':', ' ', '.']).to_owned(),
         None => format!("{}{place}", reply.status.unwrap_or_default()),
     }
+}
+
+/// Without what looks like a key. A known secret has to be hidden before, since this may leave a part of it.
+fn without_keys(words: &str) -> String {
+    replace_words(&find::replace(words, find::in_text(words), MASK), is_random)
 }
 
 impl Refused {
     /// From the reply of the `first` visit, and that of a `fresh` user.
     pub(super) fn new(step: &Step, first: &Reply, fresh: &Reply) -> Self {
-        let [path, body] = &fresh.sent;
-        let names = Vec::from_iter(fields(body).into_iter().map(|field| field.name)).join("`, `");
+        let names = Vec::from_iter(fields(&fresh.sent[1]).into_iter().map(|field| field.name)).join("`, `");
         let with = if names.is_empty() { names } else { format!(" with the fields `{names}`") };
-        let sentence = format!(
-            "`{}` does not work for a fresh user. The first visit got {}, but `{} {}`{with} gets {}",
-            step.name,
-            outcome(first),
-            step.method,
-            shown(path),
-            outcome(fresh)
-        );
-        Refused { name: step.name.clone(), writes: !step.is_safe(), sentence }
+        Refused {
+            name: step.name.clone(),
+            writes: !step.is_safe(),
+            request: format!("`{} {}`{with}", step.method, step.path.split('?').next().unwrap_or_default()),
+            outcomes: [first, fresh].map(outcome),
+        }
+    }
+
+    fn sentence(&self, secrets: &Secrets) -> String {
+        let [first, fresh] = &self.outcomes;
+        let [first, request, fresh] =
+            [first, &self.request, fresh].map(|words| without_keys(&secrets.hide(words)));
+        let name = secrets.hide(&self.name);
+        format!(
+            "`{name}` does not work for a fresh user. The first visit got {first}, but {request} gets {fresh}"
+        )
     }
 
     /// One for each, and then what to change.
-    pub fn sentences(all: &[Refused]) -> Vec<String> {
-        let names = serde_json::Value::from_iter(all.iter().map(|step| step.name.as_str()));
+    pub fn sentences(all: &[Refused], secrets: &Secrets) -> Vec<String> {
+        let names = serde_json::Value::from_iter(all.iter().map(|step| secrets.hide(&step.name)));
         let advice = format!(
             "Begin with the first of these steps, since the others may fail because of it. Let it `extract` its ids \
              from an earlier reply, or put `${{counter}}` into a value that has to be new. If it cannot be repeated, \
              add this to the workload: `leave_out = {names}`"
         );
-        all.iter().map(|step| step.sentence.clone()).chain((!all.is_empty()).then_some(advice)).collect()
+        all.iter().map(|step| step.sentence(secrets)).chain((!all.is_empty()).then_some(advice)).collect()
     }
 }
 
@@ -68,8 +76,17 @@ mod tests {
     #[test]
     fn a_key_in_a_refusal_is_not_shown() {
         let words = r#"status 409: {"api_key": "velvet-otter", "ref": "Zq81hTT0pLx93kQwErt55Yb"}"#;
-        let shown =
-            outcome(&Reply { failure: Some((Failure::Status(409), words.into())), ..Reply::default() });
+        let reply = Reply { failure: Some((Failure::Status(409), words.into())), ..Reply::default() };
+        let shown = without_keys(&outcome(&reply));
         assert!(shown.contains("409") && !shown.contains("otter") && !shown.contains("Zq81"), "{shown}");
+    }
+
+    #[test]
+    fn a_redirect_is_shown_up_to_the_end_of_its_path() {
+        for rest in ["?code=yak", "#access_token=yak", ";jsessionid=yak"] {
+            let reply =
+                Reply { status: Some(303), location: Some(format!("/home{rest}")), ..Reply::default() };
+            assert_eq!(outcome(&reply), "303 to `/home`");
+        }
     }
 }

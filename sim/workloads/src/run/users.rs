@@ -110,6 +110,11 @@ fn tagged(value: &str, number: u64) -> String {
 }
 
 impl Users {
+    /// Whether any step is left for them to send.
+    pub fn have_steps(&self) -> bool {
+        !self.steps.is_empty()
+    }
+
     /// No two visits may have the same number.
     pub fn begin(&self, number: u64) -> Visit {
         let (number, mut walk) = (FIRST_VISIT + 3 + number, self.start.clone());
@@ -313,11 +318,11 @@ impl Client {
 
     /// It has to be the first to send the visit. `None` if no step works twice.
     pub async fn find_users(&mut self, accounts: Accounts) -> Option<Users> {
-        self.find_users_without(accounts, &[]).await
+        Some(self.find_users_without(accounts, &[]).await).filter(Users::have_steps)
     }
 
     /// The same, where only the first visit has the steps with the `unwanted` names.
-    pub async fn find_users_without(&mut self, accounts: Accounts, unwanted: &[String]) -> Option<Users> {
+    pub async fn find_users_without(&mut self, accounts: Accounts, unwanted: &[String]) -> Users {
         let (workload, mut walk, mut users) =
             (self.run.workload.clone(), Walk::default(), Users { accounts, ..Users::default() });
         let ([mut ahead, mut behind], mut names) = ([1, 2].map(Probe::new), Vec::new());
@@ -363,8 +368,7 @@ impl Client {
         users
             .notes
             .extend((!names.is_empty()).then(|| format!("each visit has its own {}", names.join(", "))));
-        users.notes.extend(Refused::sentences(&users.refused));
-        (!users.steps.is_empty()).then_some(users)
+        users
     }
 
     /// Sends the next step of a visit that has one to send. It gives whether that has succeeded, and the visit unless

@@ -30,7 +30,9 @@ class Handler(BaseHTTPRequestHandler):
             status = 409 if name in names else 201
             names.add(name)
         elif self.path == "/board":
-            name = " ".join(f"{it}=/discard/{it}" for it in sorted(names))
+            name = "see on-my-plan too " + " ".join(f"{it}=/discard/{it}" for it in sorted(names))
+        elif self.path.startswith("/help/"):
+            status = 200 if self.path == "/help/on-my-plan" else 404
         elif self.path == "/forward":
             link = http.client.HTTPConnection("bank", 80)
             link.request("POST", f"/{os.environ['HOOK_TOKEN']}/{body['password']}")
@@ -64,7 +66,13 @@ fn load(most_orders: u32, flags: &[&str]) -> (Sandbox, Outcome) {
 }
 
 /// The `keys` are further ones of the workload.
-fn load_of([visit, keys]: [&str; 2], most_orders: u32, flags: &[&str]) -> (Sandbox, Outcome) {
+fn load_of(files: [&str; 2], most_orders: u32, flags: &[&str]) -> (Sandbox, Outcome) {
+    let (sandbox, outcome) = try_a_load(files, most_orders, flags);
+    outcome.assert_load_ran();
+    (sandbox, outcome)
+}
+
+fn try_a_load([visit, keys]: [&str; 2], most_orders: u32, flags: &[&str]) -> (Sandbox, Outcome) {
     let machine = |name| {
         format!(
             "[[machine]]\nname = '{name}'\nready.tcp = 80\nenv.HOOK_TOKEN = 'correct-horse-7'\n\
@@ -83,7 +91,6 @@ fn load_of([visit, keys]: [&str; 2], most_orders: u32, flags: &[&str]) -> (Sandb
     );
     let usual = "load --rps 15 --duration 2s --settle 0s --timeout 60s --allow-late --json load.json --page load.html --save saved";
     let outcome = Outcome::of(sandbox.command(&Vec::from_iter(usual.split(' '))).args(flags));
-    outcome.assert_load_ran();
     (sandbox, outcome)
 }
 
@@ -170,7 +177,8 @@ fn each_user_follows_the_id_beside_their_own_label_and_a_step_may_be_left_out_by
 step = [
   { path = "/first/install", body = '{}' },
   { path = "/drafts", body = '{"title": "my-plan"}' },
-  { path = "/board", body = '{}', extract.draft = { pattern = 'my\-plan=/discard/([a-z-]+)' } },
+  { path = "/board", body = '{}', extract = { draft = { pattern = 'my\-plan=/discard/([a-z-]+)' }, page = { pattern = 'see (\S+) too' } } },
+  { path = "/help/${page}", body = '{}' },
   { path = "/discard/${draft}", body = '{}' },
 ]"#;
     let (sandbox, _) = load_of([visit, "leave_out = ['POST /first/install']"], 0, &[]);
@@ -178,6 +186,17 @@ step = [
     assert_eq!((&step.left_out[..], &step.refusals[..]), (&["POST /first/install".to_owned()][..], &[][..]));
     assert!(step.requests.iter().all(|it| it.ok > 0 && it.errors.is_empty()), "{:?}", step.requests);
     assert!(!sandbox.read("load.json").contains("unsent"));
+}
+
+#[test]
+fn a_visit_of_which_no_step_works_twice_gets_no_verdict() {
+    let visit = "[[flow]]\nstep = [{ path = '/first/install', body = '{}' }]";
+    let (_, outcome) = try_a_load([visit, ""], 0, &[]);
+    assert_eq!(outcome.code, Some(2), "{outcome:#?}");
+    assert!(
+        outcome.stderr.contains("nothing to send") && outcome.stderr.contains("status 409"),
+        "{outcome:#?}"
+    );
 }
 
 #[test]
