@@ -1,10 +1,10 @@
 //! A credential is a value without which a request is refused. That refusal is what "logged out" means, and the step
 //! that ends it is the login.
 
-use crate::lab::Lab;
+use crate::lab::{Asset, Lab};
 use crate::observation::{Answer, Refusal};
 use crate::player::user::ask;
-use crate::rehearsal::{Credentials, Effect, Rehearsal};
+use crate::rehearsal::{Credentials, Effect, Rehearsal, StepProfile, Touch};
 use crate::scene::Request;
 use crate::state::another;
 use seedstorm_load::walk::Walk;
@@ -149,8 +149,25 @@ impl<L: Lab> Inquiry<'_, L> {
         // The first request creates what later ones update.
         let is_bookkeeping = |asset| self.all.bookkeeping.iter().any(|(own, _)| own == asset);
         changes.all(|it| {
-            is_bookkeeping(&it.0) || self.all.profiles.last().is_some_and(|last| last.changes.contains(it))
+            is_bookkeeping(&it.0)
+                || self.is_a_log_in_a_key(&it.0, login)
+                || self.all.profiles.last().is_some_and(|last| last.changes.contains(it))
         }) && known.refusal.fits(&self.send(known.probe, self.last).await)
+    }
+
+    /// Whether the `login` only happens to create a key to which others add: the last step does, and so does one that
+    /// stores data elsewhere. In a table, each of them would add a row.
+    fn is_a_log_in_a_key(&self, asset: &Asset, login: &[usize]) -> bool {
+        let profiles = &self.all.profiles;
+        let updates = |step: &StepProfile| {
+            step.changes.iter().any(|(own, touch)| own == asset && matches!(touch, Touch::Updated(_)))
+        };
+        let is_the_logins =
+            |other: &Asset| login.iter().flat_map(|step| &profiles[*step].changes).any(|it| it.0 == *other);
+        let stores_data = |step: &StepProfile| step.changes.iter().any(|it| !is_the_logins(&it.0));
+        matches!(asset, Asset::Keys(..))
+            && profiles.last().is_some_and(updates)
+            && profiles.iter().any(|step| updates(step) && stores_data(step))
     }
 
     /// The steps that may give a credential, in their order. Beyond the first few, only those with a password are tried.

@@ -93,7 +93,10 @@ impl Judge<'_> {
         let after = self.reference(&order, depth)?;
         let changes = match first {
             None if depth <= Depth::Stored => {
-                self.masks(depth)?.difference(&after.state, &self.setting.before)
+                let (masks, states) = (self.masks(depth)?, [&after.state, &self.setting.before]);
+                let mut changes = masks.difference(states[0], states[1]);
+                masks.add_wrong_deadlines(&mut changes, states, 0.0);
+                changes
             }
             _ => self.difference(after, self.reference(&order[..order.len() - 1], depth)?, depth)?,
         };
