@@ -284,7 +284,15 @@ impl Judge<'_> {
                         .any(|own| own.location == it.location && own.columns().is_superset(&it.columns()))
                 })
         };
-        let since = Vec::from_iter(self.difference(again, seen, Depth::Shown)?.into_iter().filter(is_shown));
+        let shown_since = |judge: &Self| -> Asked<Vec<Change>> {
+            Ok(judge.difference(again, seen, Depth::Shown)?.into_iter().filter(is_shown).collect())
+        };
+        let mut since = shown_since(self)?;
+        if since.iter().any(is_a_third) && !since.iter().all(is_a_third) {
+            // The rest may be noise of a read, on which all runs so far have agreed by chance.
+            self.without_noise_of_reads(again, orders, &Damage { changes: since, ..damage.clone() })?;
+            since = shown_since(self)?;
+        }
         let are_waits = !since.is_empty() && since.iter().all(is_a_third);
         if are_waits {
             self.learn(Depth::Shown, MaskSource::Timing([seen.0, again.0]));
