@@ -3,7 +3,17 @@
 use super::{Mask, Masks, REPEATED};
 use crate::state::shapes::steady;
 use crate::state::{Change, Location, Row, State, Table, counters};
+use seedstorm_protocols::pattern::MASK;
 use std::collections::{BTreeMap, BTreeSet};
+
+/// Whether one value is masked, and the other is an id of the `renumbering`. A page may list the ids of two tables, so
+/// that the id of a new row is an old value there, which no mask covers.
+fn is_half_masked([got, wanted]: [&str; 2], renumbering: &BTreeSet<(u64, u64)>) -> bool {
+    let is = |value: &str, id: u64| counters::split(value).is_some_and(|(_, number)| number == id);
+    renumbering
+        .iter()
+        .any(|(own, usual)| got == MASK && is(wanted, *usual) || wanted == MASK && is(got, *own))
+}
 
 impl Masks {
     /// From the states before a request, after it, and after a second one like it. What is noise stays noise.
@@ -70,8 +80,11 @@ impl Masks {
             }
         }
         changes.retain_mut(|change| {
+            let counts_rows = |column| got.contains_key(&(&change.location, column));
             let is_explained = !renumbering.is_empty()
-                && change.is_only_in(|values| counters::is_renumbered(values, &renumbering));
+                && (change.is_only_in(|values| counters::is_renumbered(values, &renumbering))
+                    || change.columns().into_iter().all(counts_rows)
+                        && change.is_only_in(|values| is_half_masked(values, &renumbering)));
             // A count that a read shows cannot be told from the id of the latest row, so the user is told of it.
             change.is_a_gap =
                 is_explained && change.source().is_shown() && got.keys().all(|it| *it.0 != change.location);
