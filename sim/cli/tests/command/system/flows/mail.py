@@ -1,4 +1,4 @@
-"""A relay that refuses a mail while it serves another client, and an application that `drops` or `retries` that mail."""
+"""A relay that refuses a mail while it serves another client, and an application that `drops` or `retries` it."""
 
 import smtplib
 import socketserver
