@@ -3,7 +3,6 @@
 use super::nginx::Nginx;
 use super::rivals;
 use super::table::Row;
-use crate::os::seconds_of_children;
 use anyhow::{Context, ensure};
 use reports::model::Report;
 use std::path::Path;
@@ -28,14 +27,14 @@ struct Job {
 const JOBS: [Job; 2] = [
     Job {
         what: "CPU per request at 5000/s",
-        share: 0.2,
+        share: 0.15,
         requests_each: 1,
         scenario: None,
         script: "export default function () { http.get(URL + '/'); }",
     },
     Job {
         what: "the same in a login flow",
-        share: 0.25,
+        share: 0.2,
         requests_each: 2,
         scenario: Some(
             "[[data]]\nfile = 'users.csv'\n[[flow]]\n\
@@ -60,16 +59,16 @@ pub(super) fn missing() -> Vec<&'static str> {
         .collect()
 }
 
-/// Measures for four times `seconds`, so that starting a process counts for little.
-pub(super) fn rows(folder: &Path, seconds: u64, is_possible: bool) -> anyhow::Result<Vec<Row>> {
-    if !is_possible {
+/// Measures for four times `seconds`, so that starting a process counts for little. There is no `nginx` if it or k6 is
+/// missing.
+pub(super) fn rows(nginx: Option<&Nginx>, folder: &Path, seconds: u64) -> anyhow::Result<Vec<Row>> {
+    let Some(nginx) = nginx else {
         return Ok(JOBS.iter().map(|job| Row::beside_k6(job.what, job.share, None)).collect());
-    }
+    };
     let accounts: String = (0..ACCOUNTS).map(|number| format!("user{number},word{number}\n")).collect();
     std::fs::write(folder.join("users.csv"), format!("user,password\n{accounts}"))?;
-    let nginx = Nginx::start(folder)?;
     let row = |job: &Job| {
-        let costs = job.ours(&nginx, folder, 4 * seconds)?.zip(job.of_k6(&nginx, folder, 4 * seconds)?);
+        let costs = job.ours(nginx, folder, 4 * seconds)?.zip(job.of_k6(nginx, folder, 4 * seconds)?);
         Ok(Row::beside_k6(job.what, job.share, costs))
     };
     JOBS.iter().map(row).collect()
@@ -86,7 +85,7 @@ impl Job {
             command.args(["--scenario", "job.toml"]);
         }
         // Its exit code also says whether it was on time, which is another row's business.
-        let cost = cost(nginx, || Ok(command.output().map(drop)?))?;
+        let cost = nginx.cost_of(|| Ok(command.output().map(drop)?))?;
         let report: Report = seedstorm_load::cli::read_report(&folder.join("job.json"))?;
         let step = report.load.and_then(|mut load| load.steps.pop()).context("no step was measured")?;
         ensure!(step.ok == step.offered, "nginx refused our requests: {:?}", step.errors);
@@ -105,14 +104,6 @@ impl Job {
         std::fs::write(folder.join("job.js"), script)?;
         let mut command = Command::new("k6");
         command.current_dir(folder).args(["run", "--quiet", "--no-usage-report", "--address=", "job.js"]);
-        cost(nginx, || rivals::run(command).map(drop))
+        nginx.cost_of(|| rivals::run(command).map(drop))
     }
-}
-
-/// CPU seconds of the processes that `run` waits for, for each request that nginx served meanwhile.
-fn cost(nginx: &Nginx, run: impl FnOnce() -> anyhow::Result<()>) -> anyhow::Result<Option<f64>> {
-    let (served, before) = (nginx.requests()?, seconds_of_children());
-    run()?;
-    let requests = (nginx.requests()? - served) as f64;
-    Ok(seconds_of_children().zip(before).map(|(after, before)| (after - before) / requests))
 }

@@ -5,6 +5,7 @@
 //! | `echo` | the server that all of them send to, which counts for itself |
 //! | `rivals` | `wrk`, `oha`, `hey` and goose |
 //! | `k6`, `nginx` | the same requests from k6 and from us, and the server that gets them |
+//! | `bare` | a closed loop against nginx, beside `wrk` and the least that such a loop can cost |
 //! | `memory` | whether a longer run with faults takes more of it |
 //! | `throttle` | goose with its own client and throttle |
 //! | `table` | what was to be reached, and what was |
@@ -13,6 +14,7 @@ use crate::os::seconds_of_children;
 use crate::{CancelToken, LoadOptions, Progress, run};
 use anyhow::{Context, bail};
 use echo::{Echo, Seen};
+use nginx::Nginx;
 use parking_lot::Mutex;
 use reports::model::{LoadReport, LoadSecond};
 use reports::terminal::DUE;
@@ -26,6 +28,7 @@ use std::sync::mpsc::Sender;
 use std::time::Duration;
 use table::Row;
 
+mod bare;
 mod echo;
 mod k6;
 mod memory;
@@ -38,7 +41,7 @@ pub(crate) use echo::serve;
 pub(crate) use throttle::{GooseArguments, plain_goose};
 
 pub(crate) const EXAMPLES: &str = "Examples:
-  loadgen bench                 five seconds per measurement, about six minutes in total
+  loadgen bench                 five seconds per measurement, about eight minutes in total
   loadgen bench --seconds 20    more accurate
 
 Exit codes: 0 every goal was met; 2 usage error, harness error, or a result could not be checked
@@ -52,6 +55,8 @@ const FROZEN_RATE: u64 = 2_000;
 const CONNECTIONS: usize = 64;
 /// Offered to see what a request costs, if `wrk` does not say what this machine can carry.
 const MUCH: f64 = 50_000.0;
+/// Least share of what `wrk` sends to our own server with the same processor time.
+const SHARE_OF_WRK: f64 = 1.0;
 /// How often `wrk` and we take turns.
 const TURNS: usize = 5;
 /// Window before each measurement.
@@ -89,9 +94,13 @@ pub(crate) fn bench(arguments: &BenchArguments, cancel: CancelToken) -> anyhow::
         notes: Mutex::default(),
     };
     let mut rows = bench.rows()?;
-    eprintln!("CPU time beside k6, against nginx");
     let missing = k6::missing();
-    rows.extend(k6::rows(folder.path(), bench.seconds, missing.is_empty())?);
+    let nginx = (!missing.contains(&"nginx")).then(|| Nginx::start(folder.path())).transpose()?;
+    eprintln!("CPU time beside wrk and two bare loops, against nginx");
+    let beside_wrk = nginx.as_ref().filter(|_| bench.is_installed(Rival::Wrk));
+    rows.extend(bare::rows(beside_wrk, folder.path(), bench.seconds)?);
+    eprintln!("CPU time beside k6, against nginx");
+    rows.extend(k6::rows(nginx.as_ref().filter(|_| missing.is_empty()), folder.path(), bench.seconds)?);
     eprintln!("memory of a short and a long run with a fault");
     rows.push(Row::of_growth(memory::growth()?));
     println!(
@@ -215,8 +224,8 @@ impl Bench {
             }
         }
         Ok([
-            Row::of_cost("requests per CPU second", &open, others),
-            Row::of_cost("the same in a closed loop", &closed, others),
+            Row::of_cost(("requests per CPU second", Some(SHARE_OF_WRK)), &open, others),
+            Row::of_cost(("the same in a closed loop", Some(SHARE_OF_WRK)), &closed, others),
         ])
     }
 

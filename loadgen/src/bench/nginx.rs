@@ -1,6 +1,7 @@
 //! nginx on a loopback port, with a login that sets a cookie and a page that needs it.
 
 use crate::faults::Process;
+use crate::os::seconds_of_children;
 use crate::reserve_address;
 use anyhow::{Context, bail};
 use std::io::{self, Read, Write};
@@ -60,8 +61,20 @@ impl Nginx {
         format!("http://{}", self.address)
     }
 
+    pub(super) fn port(&self) -> &str {
+        self.address.rsplit(':').next().unwrap_or_default()
+    }
+
+    /// CPU seconds of the processes that `run` waits for, for each request that was served meanwhile.
+    pub(super) fn cost_of(&self, run: impl FnOnce() -> anyhow::Result<()>) -> anyhow::Result<Option<f64>> {
+        let (served, before) = (self.requests()?, seconds_of_children());
+        run()?;
+        let requests = (self.requests()? - served) as f64;
+        Ok(seconds_of_children().zip(before).map(|(after, before)| (after - before) / requests))
+    }
+
     /// How many requests it has served.
-    pub(super) fn requests(&self) -> io::Result<u64> {
+    fn requests(&self) -> io::Result<u64> {
         let (mut stream, mut status) = (TcpStream::connect(&self.address)?, String::new());
         stream.set_read_timeout(Some(PATIENCE))?;
         stream.write_all(b"GET /status HTTP/1.0\r\n\r\n")?;

@@ -9,8 +9,6 @@ const RATE_ERROR: f64 = 0.001;
 const LAG_US: u64 = 100;
 /// Largest error of the 99th percentile while the server stood still.
 const P99_ERROR: f64 = 0.05;
-/// Least share of what `wrk` sends with the same processor time.
-const SHARE_OF_WRK: f64 = 1.0;
 /// Most that the generator may grow for each further request of a run with faults. Keeping each took 40 bytes.
 const GROWTH_BYTES: f64 = 4.0;
 
@@ -18,6 +16,7 @@ const GROWTH_BYTES: f64 = 4.0;
 #[derive(Clone, Debug, PartialEq)]
 pub(super) struct Row {
     what: String,
+    /// Empty if the figure is only there for comparison.
     bar: String,
     ours: String,
     /// `None`: there is nothing to compare it with.
@@ -92,20 +91,24 @@ impl Row {
     }
 
     /// Requests for each second of processor time: ours and those of `wrk` in each turn, and the last ones of the others.
-    /// It shows the median ratio and their range.
-    pub(super) fn of_cost(what: &str, pairs: &[(f64, Option<f64>)], others: OfEach<f64>) -> Self {
+    /// It shows the median ratio, which is to reach the `least`, and their range.
+    pub(super) fn of_cost(
+        (what, least): (&str, Option<f64>),
+        pairs: &[(f64, Option<f64>)],
+        others: OfEach<f64>,
+    ) -> Self {
         let figure = |each: f64| format!("{each:.0}");
         let mut shares = Vec::from_iter(pairs.iter().filter_map(|(ours, wrk)| Some(ours / (*wrk)?)));
         shares.sort_by(f64::total_cmp);
         let median = shares.get(shares.len().saturating_sub(1) / 2);
         Self {
             what: what.to_owned(),
-            bar: format!(">= {SHARE_OF_WRK} x wrk"),
+            bar: least.map(|least| format!(">= {least} x wrk")).unwrap_or_default(),
             ours: match median {
                 Some(median) => format!("{median:.2} ({:.2}-{:.2})", shares[0], shares[shares.len() - 1]),
                 None => pairs.last().map_or("unknown".to_owned(), |(ours, _)| figure(*ours)),
             },
-            is_reached: median.map(|median| *median >= SHARE_OF_WRK),
+            is_reached: median.zip(least).map(|(median, least)| *median >= least),
             others: others.map(|each| each.map(figure)),
         }
     }
@@ -136,7 +139,7 @@ pub(super) fn exit_code(rows: &[Row]) -> u8 {
         None => 2,
         Some(false) => 3,
     };
-    rows.iter().map(code).max().unwrap_or(2)
+    rows.iter().filter(|row| !row.bar.is_empty()).map(code).max().unwrap_or(2)
 }
 
 /// The table, at most 110 columns wide.
@@ -147,6 +150,7 @@ pub(super) fn text(rows: &[Row]) -> String {
         let word = match row.is_reached {
             Some(true) => "PASS",
             Some(false) => "FAIL",
+            None if row.bar.is_empty() => "",
             None => "UNKNOWN",
         };
         let [wrk, oha, hey, goose] = row.others.each_ref().map(|other| other.as_deref().unwrap_or("-"));
@@ -164,6 +168,8 @@ fn line([what, bar, ours, word, wrk, oha, hey, goose]: [&str; 8]) -> String {
 mod tests {
     use super::*;
 
+    const LEVEL: (&str, Option<f64>) = ("", Some(1.0));
+
     #[test]
     fn the_bars_are_where_they_are_said_to_be() {
         let seen = |requests, seconds| Seen { requests, seconds };
@@ -178,7 +184,7 @@ mod tests {
         let freeze = |p99| Row::of_freeze(2_000, 5.0, 1.0, p99, [None, None, Some(0.003), None]).is_reached;
         assert_eq!([0.90, 0.905, 0.99, 1.0].map(freeze), [Some(false), Some(true), Some(true), Some(false)]);
         let cost = |ours: &[f64], wrk| {
-            Row::of_cost("", &Vec::from_iter(ours.iter().map(|ours| (*ours, wrk))), OfEach::default())
+            Row::of_cost(LEVEL, &Vec::from_iter(ours.iter().map(|ours| (*ours, wrk))), OfEach::default())
                 .is_reached
         };
         assert_eq!(cost(&[101.0, 50.0, 120.0], Some(100.0)), Some(true));
@@ -202,7 +208,7 @@ mod tests {
             ),
             Row::of_freeze(2_000, 5.0, 1.0, 0.9512, [Some(0.003), None, Some(1.9999), Some(0.005)]),
             Row::of_cost(
-                "",
+                LEVEL,
                 &[(53.0, Some(100.0)), (90.0, Some(100.0))],
                 [Some(234_567.8), Some(34_567.8), None, None],
             ),
@@ -215,8 +221,16 @@ mod tests {
 
     #[test]
     fn a_bar_that_was_not_judged_is_not_reached() {
-        let rows = [Row::of_lag(1), Row::of_cost("", &[(9.0, None)], OfEach::default()), Row::of_lag(999)];
+        let rows = [Row::of_lag(1), Row::of_cost(LEVEL, &[(9.0, None)], OfEach::default()), Row::of_lag(999)];
         assert_eq!([1, 2, 3].map(|count| exit_code(&rows[..count])), [0, 2, 3]);
         assert!(text(&rows).contains("UNKNOWN"));
+    }
+
+    #[test]
+    fn a_figure_without_a_bar_has_no_verdict() {
+        let limit = Row::of_cost(("bare", None), &[(130.0, Some(100.0))], OfEach::default());
+        let rows = [Row::of_lag(1), limit];
+        assert_eq!(exit_code(&rows), 0);
+        assert!(text(&rows).contains("1.30 (1.30-1.30)  "), "{}", text(&rows));
     }
 }
