@@ -34,8 +34,8 @@ pub fn has_only_errors(body: &str) -> bool {
         }
 }
 
-/// Whether server-sent events end with one of the type `error`, or with data that has only errors. A last event
-/// without data, or with a mark such as `[DONE]`, only closes the stream.
+/// Whether server-sent events end with one of the type `error`, or with data that has only errors. An event without a
+/// name or id has the `type` of its data. A last event without data, or with a mark such as `[DONE]`, only closes the stream.
 pub fn ends_in_an_error(stream: &str) -> bool {
     if !stream.contains("error") {
         return false;
@@ -47,10 +47,16 @@ pub fn ends_in_an_error(stream: &str) -> bool {
     };
     let events = text.rsplit("\n\n").map(|event| [field(event, "event"), field(event, "data")]);
     let mut latest_first = events.filter(|fields| fields.iter().any(|value| !value.is_empty()));
-    // A stream of statistics may count its errors.
-    let is_a_count = |data: &str| serde_json::from_str(data).is_ok_and(|it: Value| it["errors"].is_number());
-    let is_an_error =
-        |[kind, data]: &[String; 2]| kind == "error" || has_only_errors(data) && !is_a_count(data);
+    let is_an_error = |[name, data]: &[String; 2]| {
+        let parsed: Value = serde_json::from_str(data).unwrap_or_default();
+        // An entry of a log has an id, and a type of its own.
+        let is_typed_by_data = ["", "message"].contains(&name.as_str()) && parsed.get("id").is_none();
+        // A stream of statistics may count its errors.
+        let is_a_count = parsed["errors"].is_number();
+        name == "error"
+            || is_typed_by_data && parsed["type"] == "error"
+            || has_only_errors(data) && !is_a_count
+    };
     let Some(last) = latest_first.next() else { return false };
     let word = last[1].trim_matches(['[', ']', '{', '}']);
     let may_close =
@@ -75,6 +81,10 @@ mod tests {
             ("data: {\"errors\":3,\"warnings\":0}|", false),
             ("event: errors\ndata: event: error|", false),
             ("event: error\ndata: busy|data: Hello|", false),
+            ("data: {\"type\":\"error\",\"error\":{\"message\":\"busy\"}}|", true),
+            ("event: message\ndata: {\"type\":\"error\",\"text\":\"busy\"}|data: [DONE]|", true),
+            ("event: log\ndata: {\"type\":\"error\",\"text\":\"disk full\"}|", false),
+            ("data: {\"id\":7,\"type\":\"error\"}|", false),
             ("", false),
         ] {
             for line_end in ["\n", "\r\n", "\r"] {
