@@ -41,6 +41,7 @@ CORNERS = {
     "lost session": ("lost-write", ["races", "interruptions"]),
     "lost session and file": ("lost-write", ["races", "interruptions"]),
     "slow janitor": ("atomicity", ["races", "durability", "reset_connections"]),
+    "closed cart": ("lost-write", ["races", "interruptions"]),
 }
 # Their visits also set these keys, which makes them long.
 JANITORS = ("paused janitor", "telling janitor", "slow janitor")
@@ -73,6 +74,9 @@ def visit(plot: str, name: dict[str, str]) -> str:
     if plot in SESSIONS:
         steps = [step("log_in", account, more='extract.ticket = "/ticket"'), step("rename", {}, more=ticket), switches]
         return "[[flow]]\n" + "".join(steps) + step("order", {}, more=ticket) + step("overview", more=ticket)
+    if plot == "closed cart":
+        steps = [step("log_in", {}, more='extract.ticket = "/ticket"'), step("order", {}, more=ticket)]
+        return "[[flow]]\n" + "".join(steps) + step("overview", more=ticket) + step("paid", {}, more=ticket)
     if plot in CORNERS:
         return "[[flow]]\n" + step("order", {}) + step("rename", {}) * (plot == "overwritten edit") + step("overview")
     if plot == "stale cache":
@@ -91,7 +95,7 @@ def visit(plot: str, name: dict[str, str]) -> str:
 def system(plot: str) -> str:
     def machine(name: str, more: str) -> str:
         script = "users" if plot in USERS else "long" if plot in LONG else "corners" if plot in CORNERS else "jobs"
-        command = f"/usr/bin/python3 -S -B {script}.py {name}"
+        command = f"/usr/bin/python3 -S -B {'cart' if plot == 'closed cart' else script}.py {name}"
         return f'[[machine]]\nname = "{name}"\ncommand = "exec {command}"\nafter = ["db"]\n{more}\n'
 
     text = f"faults.without = {CORNERS[plot][1]}\n" if plot in CORNERS else ""
@@ -101,7 +105,7 @@ def system(plot: str) -> str:
         text += machine("scheduler", 'count = 2\nready.log = "started"')
     elif plot in JANITORS:
         text += machine("scheduler", 'ready.log = "started"') + machine("worker", 'ready.log = "started"')
-    elif plot in SESSIONS:
+    elif plot in (*SESSIONS, "closed cart"):
         text += f'[[machine]]\nname = "cache"\ncommand = "exec {CACHE}"\nready.tcp = 6379\n'
     elif plot not in (*USERS, "typed callback", "never recounted", "waiting time", *STARTS, "early callback"):
         text += machine("worker", 'ready.log = "started"')

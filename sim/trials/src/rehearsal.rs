@@ -384,6 +384,19 @@ impl Rehearsal {
         commands.into_iter().rev().collect()
     }
 
+    /// The earlier commands that store nothing, the latest first. What they do, such as to issue a ticket, may end with a
+    /// restart. The login is none of them.
+    pub(crate) fn unstored_commands_before(&self, step: usize) -> Vec<usize> {
+        let is_one = |earlier: &usize| {
+            let profile = &self.profiles[*earlier];
+            !profile.is_safe
+                && profile.effect != Effect::Failed
+                && !self.changes_data(*earlier)
+                && !self.login_before(step).contains(earlier)
+        };
+        (0..step).rev().filter(is_one).collect()
+    }
+
     /// The steps that log the user in again, if that user has logged in before `step`.
     pub(crate) fn login_before(&self, step: usize) -> &[usize] {
         let login = self.credentials.as_ref().map_or(&[][..], |it| &it.login);

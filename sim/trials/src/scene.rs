@@ -241,7 +241,7 @@ pub struct Scene {
     pub(crate) insists: bool,
     /// Before a retry, the user repeats so many of the [commands before](crate::Rehearsal::commands_before) the request.
     pub(crate) starts_over: usize,
-    /// The request's forms are reloaded before those commands, and not after them. Or after a restart.
+    /// The user begins by getting the request's tokens anew. Otherwise that follows those commands, or a new login.
     pub(crate) reloads_first: bool,
     pub(crate) depth: Depth,
     /// Ids that lists show and no reply has given, each with the number of its value. The reads are sent for those too.

@@ -4,7 +4,7 @@
 use crate::lab::{Asset, Lab};
 use crate::observation::{Answer, Refusal};
 use crate::player::user::ask;
-use crate::rehearsal::{Credentials, Effect, Rehearsal, StepProfile, Touch};
+use crate::rehearsal::{Credentials, Effect, Rehearsal, Touch};
 use crate::scene::Request;
 use crate::state::another;
 use seedstorm_load::walk::Walk;
@@ -120,8 +120,8 @@ impl<L: Lab> Inquiry<'_, L> {
         }
         let (known, anonymous, is_doubtful) = best?;
         let has_an_id = !known.refusal.is_explicit() && self.names_a_resource(&known, &anonymous);
-        let login = self.login(&known, anonymous).await;
-        if is_doubtful && !self.has_logged_out(&known, login.as_deref()?).await {
+        let login = self.login(&known, anonymous.clone()).await;
+        if is_doubtful && !self.has_logged_out(&known, login.as_deref()?, anonymous).await {
             return None;
         }
         // A list that is empty for a wrong id is no refusal.
@@ -144,30 +144,36 @@ impl<L: Lab> Inquiry<'_, L> {
 
     /// Whether the visit's own user is refused for a logout. If it were for deleted data, the `login` would be the step
     /// that makes that data again. So it may change only what the last step does too, such as a log.
-    async fn has_logged_out(&self, known: &Credentials, login: &[usize]) -> bool {
-        let mut changes = login.iter().flat_map(|it| self.all.data_changes(&self.all.profiles[*it]));
+    async fn has_logged_out(&self, known: &Credentials, login: &[usize], anonymous: Walk) -> bool {
+        let Some(last) = self.all.profiles.last() else { return false };
+        let changes = login.iter().flat_map(|it| self.all.data_changes(&self.all.profiles[*it]));
         // The first request creates what later ones update.
         let is_bookkeeping = |asset| self.all.bookkeeping.iter().any(|(own, _)| own == asset);
-        changes.all(|it| {
-            is_bookkeeping(&it.0)
-                || self.is_a_log_in_a_key(&it.0, login)
-                || self.all.profiles.last().is_some_and(|last| last.changes.contains(it))
-        }) && known.refusal.fits(&self.send(known.probe, self.last).await)
+        let own = changes.filter(|it| !is_bookkeeping(&it.0) && !last.changes.contains(it));
+        let assets = BTreeSet::from_iter(own.map(|(asset, _)| asset));
+        // So it is with a log in a key, to which the last step would add a row in a table.
+        let may_be_a_log = |asset: &&Asset| {
+            matches!(asset, Asset::Keys(..))
+                && last.changes.iter().any(|(own, touch)| own == *asset && matches!(touch, Touch::Updated(_)))
+        };
+        assets.iter().all(may_be_a_log)
+            && known.refusal.fits(&self.send(known.probe, self.last).await)
+            && (assets.is_empty() || self.is_served_without(&assets, known, login, anonymous).await)
     }
 
-    /// Whether the `login` only happens to create a key to which others add: the last step does, and so does one that
-    /// stores data elsewhere. In a table, each of them would add a row.
-    fn is_a_log_in_a_key(&self, asset: &Asset, login: &[usize]) -> bool {
-        let profiles = &self.all.profiles;
-        let updates = |step: &StepProfile| {
-            step.changes.iter().any(|(own, touch)| own == asset && matches!(touch, Touch::Updated(_)))
-        };
-        let is_the_logins =
-            |other: &Asset| login.iter().flat_map(|step| &profiles[*step].changes).any(|it| it.0 == *other);
-        let stores_data = |step: &StepProfile| step.changes.iter().any(|it| !is_the_logins(&it.0));
-        matches!(asset, Asset::Keys(..))
-            && profiles.last().is_some_and(updates)
-            && profiles.iter().any(|step| updates(step) && stores_data(step))
+    /// Whether a user who has logged in is still served when these keys are lost. If not, they are more than a log.
+    async fn is_served_without(
+        &self,
+        keys: &BTreeSet<&Asset>,
+        known: &Credentials,
+        login: &[usize],
+        anonymous: Walk,
+    ) -> bool {
+        let (_, user) = self.follow(known, &login.iter().copied().collect(), anonymous).await;
+        for asset in keys {
+            self.lab.lose(asset).await;
+        }
+        self.follow(known, &BTreeSet::new(), user).await.0.is_some()
     }
 
     /// The steps that may give a credential, in their order. Beyond the first few, only those with a password are tried.

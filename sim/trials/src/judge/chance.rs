@@ -75,7 +75,7 @@ impl Judge<'_> {
                 break;
             }
             let (mut one, mut other) = (self.see(&usual)?, self.see(&varied)?);
-            if !is_slow && self.may_lack_a_token([one, other])? {
+            if !is_slow && self.may_need_a_token() && self.lacks_its_effect([one, other])? {
                 other = self.see(&Scene { reloads_first: true, ..varied })?;
             }
             if is_slow && may_be_overtaken && self.has_the_same_damage(other, one, &damage)? {
@@ -85,7 +85,9 @@ impl Judge<'_> {
             // A restart also takes away what was only in memory, so then only another restarted run is its equal.
             // A small number may be a counter in memory.
             let is_a_loss = |it: &Change| is_shown(it) && !it.is_in_values();
-            if are_small && !is_slow || self.difference(one, other, Depth::Shown)?.iter().any(is_a_loss) {
+            if !is_slow && (are_small || self.lacks_its_effect([one, other])?)
+                || self.difference(one, other, Depth::Shown)?.iter().any(is_a_loss)
+            {
                 let Some(earlier) = earlier else { continue };
                 one = earlier;
             }
@@ -120,16 +122,22 @@ impl Judge<'_> {
         Ok(damage)
     }
 
-    /// Whether a step has no effect after a restart, as if the token of its form or its session had been in memory.
-    fn may_lack_a_token(&self, [usual, restarted]: [Seen<'_>; 2]) -> Asked<bool> {
+    /// Whether the step may depend on what an earlier one has left in memory: a session, or the token of a form.
+    fn may_need_a_token(&self) -> bool {
+        let (rehearsal, step) = (self.rehearsal(), self.setting.step);
+        !rehearsal.forms_of(step).is_empty()
+            || !rehearsal.login_before(step).is_empty()
+            || !rehearsal.unstored_commands_before(step).is_empty()
+    }
+
+    /// Whether the step stores less after a restart than it usually does, whatever its reply says.
+    fn lacks_its_effect(&self, [usual, restarted]: [Seen<'_>; 2]) -> Asked<bool> {
         let idle = self.reference(&[], Depth::Shown)?;
         let effect = |run| {
             let stored = self.difference(run, idle, Depth::Shown)?.into_iter().filter(is_stored);
             Ok(BTreeSet::from_iter(stored.map(|change| change.location)))
         };
-        let (rehearsal, step) = (self.rehearsal(), self.setting.step);
-        let has_a_token = !rehearsal.forms_of(step).is_empty() || !rehearsal.login_before(step).is_empty();
-        Ok(has_a_token && !effect(usual)?.is_subset(&effect(restarted)?))
+        Ok(!effect(usual)?.is_subset(&effect(restarted)?))
     }
 
     /// Drops the changes of the `damage`, and tells the report `what` was left out.

@@ -2,8 +2,8 @@
 //! And a list may lead to another entry than in a reference run.
 
 use super::{Asked, Damage, Judge, Seen, is_stored};
-use crate::scene::{Depth, Scene};
-use crate::state::{Change, is_renumbered, split_number};
+use crate::scene::{Depth, Request, Scene};
+use crate::state::{Change, Location, is_renumbered, split_number};
 use std::collections::BTreeSet;
 
 /// For one value of one request.
@@ -50,29 +50,52 @@ impl<'a> Judge<'a> {
         self.see(&scene).map(|seen| (scene, seen))
     }
 
-    /// Whether the stores differ only in ids that were skipped, and all of the `damage` is in reads whose link has led to
-    /// another entry. A list in the order of a hash has another entry first if the ids are others.
+    /// Whether the stores differ from those of an order only in ids that were skipped, and all of the `damage` is in reads
+    /// whose link has led to another entry. A list in the order of a hash has another entry first if the ids are others.
     pub(super) fn has_followed_another_link(&self, seen: Seen<'_>, damage: &Damage) -> Asked<bool> {
-        let (rehearsal, usual) = (self.rehearsal(), self.reference(&damage.order, Depth::Shown)?);
-        let renumbering = self.masks(Depth::Shown)?.renumbering([&seen.state, &usual.state]);
-        let leads_elsewhere = |name: &usize| {
-            let links = seen.links.get(name).zip(usual.links.get(name));
-            links.is_some_and(|(own, usual)| !is_renumbered([own, usual], &renumbering))
-        };
-        let is_elsewhere = |change: &Change| {
-            rehearsal
-                .read_of(change)
-                .is_some_and(|read| rehearsal.profiles[read].needs.iter().any(leads_elsewhere))
-        };
-        let is_the_counter = |values: [&str; 2]| {
-            let [Some((_, got)), Some((_, wanted))] = values.map(split_number) else { return false };
-            got > wanted
-                && renumbering.iter().any(|(own, usual)| own.checked_sub(*usual) == Some(got - wanted))
-        };
-        let mut stored = self.difference(seen, usual, Depth::Shown)?.into_iter().filter(is_stored);
-        Ok(self.is_all_stored()
-            && !renumbering.is_empty()
-            && damage.changes.iter().all(is_elsewhere)
-            && stored.all(|change| change.is_only_in(is_the_counter)))
+        let rehearsal = self.rehearsal();
+        for (order, changes) in damage.from_each.iter().filter(|_| self.is_all_stored()) {
+            let usual = self.reference(order, Depth::Shown)?;
+            let renumbering = self.masks(Depth::Shown)?.renumbering([&seen.state, &usual.state]);
+            let leads_elsewhere = |name: &usize| {
+                let links = seen.links.get(name).zip(usual.links.get(name));
+                links.is_some_and(|(own, usual)| !is_renumbered([own, usual], &renumbering))
+            };
+            let is_elsewhere = |change: &Change| {
+                rehearsal
+                    .read_of(change)
+                    .is_some_and(|read| rehearsal.profiles[read].needs.iter().any(leads_elsewhere))
+            };
+            if renumbering.is_empty() || !changes.iter().all(is_elsewhere) {
+                continue;
+            }
+            let is_the_counter = |values: [&str; 2]| {
+                let [Some((_, got)), Some((_, wanted))] = values.map(split_number) else { return false };
+                got > wanted
+                    && renumbering.iter().any(|(own, usual)| own.checked_sub(*usual) == Some(got - wanted))
+            };
+            let logs = self.logs_of_attempts(order)?;
+            let is_explained = |change: Change| {
+                change.is_only_in(is_the_counter)
+                    || logs.contains(&change.location)
+                    || self.setting.is_incidental(&change.location)
+            };
+            if self.difference(seen, usual, Depth::Shown)?.into_iter().filter(is_stored).all(is_explained) {
+                return Ok(true);
+            }
+        }
+        Ok(false)
+    }
+
+    /// What these requests change even when they are repeated in vain. It differs with the number of retries.
+    fn logs_of_attempts(&self, requests: &[Request]) -> Asked<BTreeSet<Location>> {
+        let mut logs = BTreeSet::new();
+        for request in requests {
+            let again = self.locations_changed(Some(request), request)?;
+            if !again.is_superset(&self.locations_changed(None, request)?) {
+                logs.extend(again);
+            }
+        }
+        Ok(logs)
     }
 }

@@ -139,7 +139,7 @@ impl<L: Lab> Player<'_, L> {
         // A `POST` that ends the visit and seems to read may be its logout.
         let last =
             Vec::from_iter(reads.extract_if(.., |it| *it + 1 == steps.len() && !profiles[*it].is_safe));
-        let (mut writing, plain): (Vec<usize>, Vec<usize>) =
+        let (writing, plain): (Vec<usize>, Vec<usize>) =
             reads.iter().partition(|it| profiles[**it].may_write());
         if scene.variation == Variation::OtherRandomness {
             let harmless = plain
@@ -151,11 +151,12 @@ impl<L: Lab> Player<'_, L> {
             self.read_each(&pages, &mut walks, &reading, &mut Observation::default()).await;
             reading.doubled = others;
         }
-        if let Some(place) = writing.iter().position(|read| self.is_the_only_sign_of_a_logout(*read, &walks))
+        if let Some(probe) = writing.iter().find(|read| self.is_the_only_sign_of_a_logout(**read))
+            && self.would_be_turned_away(*probe, &walks, reading.deadline).await
         {
-            reading.keeps_links = true;
-            self.read_each(&[writing.remove(place)], &mut walks, &reading, seen).await;
-            reading.keeps_links = false;
+            for walk in &mut walks {
+                self.log_in(walk).await;
+            }
         }
         let linked = self.lacking_a_value(&plain, &walks);
         self.read_each(&plain, &mut walks, &reading, seen).await;
@@ -174,11 +175,23 @@ impl<L: Lab> Player<'_, L> {
         self.read_the_rest([rest, last], &mut walks, reading, seen).await;
     }
 
-    /// Whether a read can be sent now, and no other would show that the user has to log in again.
-    fn is_the_only_sign_of_a_logout(&self, read: usize, walks: &[Walk]) -> bool {
+    /// Whether no other read would show that the user has to log in again.
+    fn is_the_only_sign_of_a_logout(&self, read: usize) -> bool {
         let is_its_own = |known: &Credentials| known.probe == read && !known.refusal.lacks.is_empty();
         self.rehearsal.credentials.as_ref().is_some_and(is_its_own)
-            && self.lacking_a_value(&[read], walks).is_empty()
+            && !self.rehearsal.login_before(self.step).is_empty()
+    }
+
+    /// It asks in a fork, since a read that writes may take away what the others would show.
+    async fn would_be_turned_away(&self, read: usize, walks: &[Walk], deadline: Instant) -> bool {
+        let request = Request { is_unhurried: true, ..self.request(read) };
+        let can_send = |walk: &&Walk| walk.values_for(&self.lab.steps()[read]).is_some();
+        let Some(mut walk) = walks.iter().rfind(can_send).cloned() else { return false };
+        let experiment = async {
+            let reply = insist(self.lab, &request, &mut walk, deadline).await;
+            self.rehearsal.is_turned_away(read, &Answer::of(reply, [self.lab.now_ns(); 2]))
+        };
+        self.lab.fork(Box::pin(experiment)).await == Ok(Some(true))
     }
 
     /// In the order in which they are sent.

@@ -33,6 +33,10 @@ impl<L: Lab> Player<'_, L> {
         if is_logged_out {
             self.log_in(&mut walk).await;
         }
+        if scene.reloads_first {
+            self.start_over(&self.rehearsal.unstored_commands_before(self.step), &mut walk, scene.depth)
+                .await;
+        }
         if is_logged_out || scene.reloads_first {
             self.reload_forms(self.step, &mut walk).await;
         }

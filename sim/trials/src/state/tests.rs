@@ -303,6 +303,39 @@ fn what_refers_to_an_id_follows_it_only_if_that_has_moved() {
     assert_ne!(masks.difference(&state(2, 3), &state(1, 1)), []);
 }
 
+#[test]
+fn a_new_id_may_be_an_old_value_on_a_page_but_no_other_value_takes_its_place() {
+    // The page lists the id 2 of another table first.
+    let state = |stored: &[u32], listed: &[u32]| {
+        let mut state = table(&Vec::from_iter(stored.iter().map(|id| json!({ "k": id }))));
+        state.add(Table::read("r"), [json!({ "ids": listed }).to_string()]);
+        state
+    };
+    let (before, mut masks) = (state(&[], &[2]), Masks::new(&state(&[], &[2]), NOW_MS));
+    masks.learn_counters([&before, &state(&[3], &[2, 3]), &state(&[3, 4], &[2, 3, 4])], &[]);
+    let is_damaged =
+        |got: &State, wanted: &State| masks.difference(got, wanted).iter().any(|it| !it.is_a_gap);
+    let [old, new, wrong] = [state(&[2], &[2, 2]), state(&[3], &[2, 3]), state(&[3], &[2, 9])];
+    assert!(!is_damaged(&new, &old) && !is_damaged(&old, &new));
+    assert!(is_damaged(&wrong, &old) && is_damaged(&old, &wrong));
+}
+
+#[test]
+fn a_skipped_id_does_not_explain_places_that_have_moved_twice() {
+    let state = |receipts: &[u32], places: &[u32]| {
+        let mut state = table(&Vec::from_iter(receipts.iter().map(|id| json!({ "k": id }))));
+        let queue = ["bob", "ann", "cy", "dee"].into_iter().zip(places);
+        let queue = Value::from_iter(queue.map(|(name, place)| json!({ "name": name, "place": place })));
+        state.add(Table::read("r"), [queue.to_string()]);
+        state
+    };
+    let (before, once) = (state(&[1], &[2, 1]), state(&[1, 2], &[3, 2, 1]));
+    let mut masks = Masks::new(&before, NOW_MS);
+    masks.learn_counters([&before, &once, &state(&[1, 2, 3], &[4, 3, 2, 1])], &[]);
+    let is_damaged = |places| masks.difference(&state(&[1, 3], places), &once).iter().any(|it| !it.is_a_gap);
+    assert!(is_damaged(&[4, 3, 1]) && !is_damaged(&[3, 2, 1]));
+}
+
 fn any_row() -> impl Strategy<Value = Value> {
     let leaf =
         prop_oneof![Just(Value::Null), (0..4).prop_map(Value::from), "\\PC{0,20}".prop_map(Value::from)];

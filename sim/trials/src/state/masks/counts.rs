@@ -1,18 +1,27 @@
 //! The masks of columns that count their rows, and what follows from ids that a request has used up.
 
-use super::{Mask, Masks, REPEATED};
+use super::{Mask, Masks, REPEATED, surplus};
 use crate::state::shapes::steady;
-use crate::state::{Change, Location, Row, State, Table, counters};
+use crate::state::{Change, Location, Row, Source, State, Table, counters};
 use seedstorm_protocols::pattern::MASK;
 use std::collections::{BTreeMap, BTreeSet};
 
-/// Whether one value is masked, and the other is an id of the `renumbering`. A page may list the ids of two tables, so
-/// that the id of a new row is an old value there, which no mask covers.
-fn is_half_masked([got, wanted]: [&str; 2], renumbering: &BTreeSet<(u64, u64)>) -> bool {
-    let is = |value: &str, id: u64| counters::split(value).is_some_and(|(_, number)| number == id);
-    renumbering
-        .iter()
-        .any(|(own, usual)| got == MASK && is(wanted, *usual) || wanted == MASK && is(got, *own))
+/// Whether a column of a read has the same values in both states, but for the `renumbering`, and a mask covers only one
+/// side of the `change`. A page may list the ids of two tables, so that the id of a new row is an old value there.
+fn is_half_masked(change: &Change, states: [&State; 2], renumbering: &BTreeSet<(u64, u64)>) -> bool {
+    let is_renumbered = |column: &String| {
+        let values = states.map(|state| {
+            let rows = state.flat(&change.location.table).filter(|it| it.0 == change.location);
+            Vec::from_iter(rows.filter_map(|(_, mut row)| row.remove(column)))
+        });
+        let [got, wanted] = surplus(values);
+        let has_a_counterpart =
+            |own: &String| wanted.iter().any(|usual| counters::is_renumbered([own, usual], renumbering));
+        !got.is_empty() && got.len() == wanted.len() && got.iter().all(has_a_counterpart)
+    };
+    change.source() == Source::Read
+        && change.is_only_in(|values| values.contains(&MASK))
+        && change.columns().into_iter().all(is_renumbered)
 }
 
 impl Masks {
@@ -84,7 +93,7 @@ impl Masks {
             let is_explained = !renumbering.is_empty()
                 && (change.is_only_in(|values| counters::is_renumbered(values, &renumbering))
                     || change.columns().into_iter().all(counts_rows)
-                        && change.is_only_in(|values| is_half_masked(values, &renumbering)));
+                        && is_half_masked(change, states, &renumbering));
             // A count that a read shows cannot be told from the id of the latest row, so the user is told of it.
             change.is_a_gap =
                 is_explained && change.source().is_shown() && got.keys().all(|it| *it.0 != change.location);

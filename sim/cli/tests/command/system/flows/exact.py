@@ -110,7 +110,13 @@ def post(db, name, argument):
         return add_optimistically(db)
     elif name in ("append", "dye") and argument != TOKEN:
         return 400, {}
-    elif name == "append":
+    elif name == "jot" and argument != TOKEN:
+        return 200, {"ok": False}
+    elif name == "ticket":
+        if argument == "logged":
+            add(db, "ticket")
+        return 200, {"token": TOKEN}
+    elif name in ("append", "jot"):
         put(db, "list", (value_of(db, "list") or "bread") + ", milk")
     elif name == "dye":
         put(db, "colour", "".join(random.choices("abcdefgh", k=5)))
@@ -217,6 +223,14 @@ def get(db, name, argument):
     return {"parts": db.execute("SELECT name FROM part WHERE item = ?", [int(argument)]).fetchall()}
 
 
+def inbox(db, cookie):
+    """It resets a count, and shows a stranger less."""
+    if cookie != f"session={TOKEN}":
+        return {"title": "Inbox"}
+    put(db, "votes", 0)
+    return {"title": "Inbox", "user": "ann"}
+
+
 class Handler(BaseHTTPRequestHandler):
     def answer(self, status, body, header=""):
         data = body if isinstance(body, bytes) else json.dumps(body).encode()
@@ -229,6 +243,8 @@ class Handler(BaseHTTPRequestHandler):
         with connect() as db:
             if self.path.endswith("?log"):
                 db.execute("INSERT INTO access VALUES (?)", [self.path])
+            if self.path == "/inbox":
+                return self.answer(200, inbox(db, self.headers["cookie"]))
             is_withheld = self.route()[0] == "fresh" and self.headers["cache-control"] != "no-cache"
             cookie = f"set-cookie: session={TOKEN}\r\n" if self.path == "/welcome" else ""
             self.answer(200, {} if is_withheld or cookie else get(db, *self.route()), cookie)

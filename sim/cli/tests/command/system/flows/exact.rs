@@ -174,6 +174,26 @@ fn a_form_whose_token_ends_with_a_restart_hides_no_damage_and_makes_none_of_a_dr
 }
 
 #[test]
+fn a_ticket_that_ends_with_a_restart_hides_no_damage_and_makes_none_of_a_drawn_word() {
+    // The second stores a row, so it is not sent again after a restart. The step is then refused with a 200.
+    for ticket in ["POST /ticket token /token", "POST /ticket/logged token /token"] {
+        let (sandbox, file) =
+            application("races", "broken", &[ticket, "POST /jot/${token}", "GET /cell/list"]);
+        assert!(sandbox.test(&file, 6, 1).contains("milk"), "{ticket}");
+    }
+    let steps = ["POST /ticket token /token", "POST /dye/${token}", "GET /cell/colour"];
+    let (sandbox, file) = application("races", "broken", &steps);
+    sandbox.test(&file, 6, 0);
+}
+
+#[test]
+fn a_read_that_alone_tells_of_a_logout_does_not_erase_the_damage() {
+    let steps = ["GET /welcome", "POST /update/votes", "GET /cell/votes", "GET /inbox"];
+    let (sandbox, file) = application("races", "broken", &steps);
+    assert!(sandbox.test(&file, 6, 1).contains("at 41"));
+}
+
+#[test]
 fn a_mail_that_its_server_refuses_does_not_count() {
     for (mode, code) in [("drops", 1), ("retries", 0)] {
         let (sandbox, file) = application("races", mode, &["POST /invite", "GET /"]);
