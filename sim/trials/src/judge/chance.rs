@@ -100,8 +100,11 @@ impl Judge<'_> {
                 damage = self.nearest(seen, (orders, Depth::Shown), &is_shown)?;
             }
         }
-        if !damage.changes.is_empty() && self.has_followed_another_link(seen, &damage)? {
-            return Ok(self.unchecked_in("a read whose link has led to another entry", damage));
+        if !damage.changes.is_empty() && self.is_due_to_skipped_ids(seen, &damage)? {
+            return Ok(self.unchecked_in(
+                "a read that shows a skipped id, or whose link has led to another entry",
+                damage,
+            ));
         }
         self.if_it_repeats(scene, damage, orders)
     }

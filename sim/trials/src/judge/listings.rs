@@ -3,7 +3,7 @@
 
 use super::{Asked, Damage, Judge, Seen, is_stored};
 use crate::scene::{Depth, Request, Scene};
-use crate::state::{Change, Location, is_renumbered, split_number};
+use crate::state::{Change, Location};
 use std::collections::BTreeSet;
 
 /// For one value of one request.
@@ -50,37 +50,34 @@ impl<'a> Judge<'a> {
         self.see(&scene).map(|seen| (scene, seen))
     }
 
-    /// Whether the stores differ from those of an order only in ids that were skipped, and all of the `damage` is in reads
-    /// whose link has led to another entry. A list in the order of a hash has another entry first if the ids are others.
-    pub(super) fn has_followed_another_link(&self, seen: Seen<'_>, damage: &Damage) -> Asked<bool> {
+    /// Whether the stores differ from those of an order only in ids that were skipped, and all of the `damage` follows
+    /// from that: a read shows such an id, or its link has led to another entry. A list in the order of a hash has another
+    /// entry first if the ids are others.
+    pub(super) fn is_due_to_skipped_ids(&self, seen: Seen<'_>, damage: &Damage) -> Asked<bool> {
         let rehearsal = self.rehearsal();
         for (order, changes) in damage.from_each.iter().filter(|_| self.is_all_stored()) {
             let usual = self.reference(order, Depth::Shown)?;
-            let renumbering = self.masks(Depth::Shown)?.renumbering([&seen.state, &usual.state]);
+            let skipped = self.masks(Depth::Shown)?.skipped_ids([&seen.state, &usual.state]);
             let leads_elsewhere = |name: &usize| {
                 let links = seen.links.get(name).zip(usual.links.get(name));
-                links.is_some_and(|(own, usual)| !is_renumbered([own, usual], &renumbering))
+                links.is_some_and(|(own, usual)| !skipped.lead_alike([own, usual]))
             };
-            let is_elsewhere = |change: &Change| {
-                rehearsal
-                    .read_of(change)
-                    .is_some_and(|read| rehearsal.profiles[read].needs.iter().any(leads_elsewhere))
+            let follows = |change: &Change| {
+                rehearsal.read_of(change).is_some_and(|read| {
+                    rehearsal.profiles[read].needs.iter().any(leads_elsewhere)
+                        || change.is_only_in(|values| skipped.explain(values))
+                })
             };
-            if renumbering.is_empty() || !changes.iter().all(is_elsewhere) {
+            if skipped.is_empty() || !changes.iter().all(follows) {
                 continue;
             }
-            let is_the_counter = |values: [&str; 2]| {
-                let [Some((_, got)), Some((_, wanted))] = values.map(split_number) else { return false };
-                got > wanted
-                    && renumbering.iter().any(|(own, usual)| own.checked_sub(*usual) == Some(got - wanted))
-            };
             let logs = self.logs_of_attempts(order)?;
-            let is_explained = |change: Change| {
-                change.is_only_in(is_the_counter)
+            let is_harmless = |change: Change| {
+                change.is_only_in(|values| skipped.may_come_from(values))
                     || logs.contains(&change.location)
                     || self.setting.is_incidental(&change.location)
             };
-            if self.difference(seen, usual, Depth::Shown)?.into_iter().filter(is_stored).all(is_explained) {
+            if self.difference(seen, usual, Depth::Shown)?.into_iter().filter(is_stored).all(is_harmless) {
                 return Ok(true);
             }
         }

@@ -2,6 +2,7 @@
 //! racing ones may get theirs in either order.
 
 use super::{Location, State, Table};
+use seedstorm_protocols::pattern::MASK;
 use std::collections::{BTreeMap, BTreeSet};
 
 /// How many rows a location has, and the values of each column.
@@ -72,12 +73,46 @@ fn counts([old, once, twice]: [&BTreeSet<String>; 3], has_grown_again: bool, giv
 }
 
 /// Whether two values differ only in numbers, and each of those by a pair of the `renumbering`.
-pub(crate) fn is_renumbered(values: [&str; 2], renumbering: &BTreeSet<(u64, u64)>) -> bool {
+pub(super) fn is_renumbered(values: [&str; 2], renumbering: &BTreeSet<(u64, u64)>) -> bool {
+    differ_in_numbers(values, |pair| renumbering.contains(&pair))
+}
+
+fn differ_in_numbers(values: [&str; 2], is_allowed: impl Fn((u64, u64)) -> bool) -> bool {
     let [got, wanted] = values
         .map(|it| Vec::from_iter(it.as_bytes().chunk_by(|a, b| a.is_ascii_digit() == b.is_ascii_digit())));
     let number = |digits: &[u8]| str::from_utf8(digits).ok()?.parse::<u64>().ok();
     let fits = |(one, other): (&&[u8], &&[u8])| {
-        one == other || number(one).zip(number(other)).is_some_and(|it| renumbering.contains(&it))
+        one == other || number(one).zip(number(other)).is_some_and(&is_allowed)
     };
     got.len() == wanted.len() && got.iter().zip(&wanted).all(fits)
+}
+
+/// The ids of the new rows of a scene that has skipped some, each with the id of the same rank in a reference run.
+pub(crate) struct SkippedIds(pub(super) BTreeSet<(u64, u64)>);
+
+impl SkippedIds {
+    pub(crate) fn is_empty(&self) -> bool {
+        self.0.is_empty()
+    }
+
+    /// Whether two links name the entry of the same rank.
+    pub(crate) fn lead_alike(&self, links: [&str; 2]) -> bool {
+        is_renumbered(links, &self.0)
+    }
+
+    /// Whether two values differ only in these ids, of whatever rank. A mask may cover one of them: a page that lists
+    /// the ids of two tables may have the other among its old values.
+    pub(crate) fn explain(&self, [got, wanted]: [&str; 2]) -> bool {
+        let is_own = |id: u64| self.0.iter().any(|pair| pair.0 == id);
+        let is_usual = |id: u64| self.0.iter().any(|pair| pair.1 == id);
+        got == MASK && split(wanted).is_some_and(|it| is_usual(it.1))
+            || wanted == MASK && split(got).is_some_and(|it| is_own(it.1))
+            || differ_in_numbers([got, wanted], |(own, usual)| is_own(own) && is_usual(usual))
+    }
+
+    /// Whether a number is as far ahead as one of the ids, as the counter that gives them is.
+    pub(crate) fn may_come_from(&self, values: [&str; 2]) -> bool {
+        let [Some((_, got)), Some((_, wanted))] = values.map(split) else { return false };
+        got > wanted && self.0.iter().any(|(own, usual)| own.checked_sub(*usual) == Some(got - wanted))
+    }
 }

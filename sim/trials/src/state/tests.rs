@@ -3,6 +3,7 @@
 use super::{Masks, State, Table, of_body};
 use proptest::prelude::*;
 use proptest::test_runner::RngSeed;
+use seedstorm_protocols::pattern::MASK;
 use serde_json::{Value, json};
 
 /// 1 January 2022.
@@ -304,20 +305,17 @@ fn what_refers_to_an_id_follows_it_only_if_that_has_moved() {
 }
 
 #[test]
-fn a_new_id_may_be_an_old_value_on_a_page_but_no_other_value_takes_its_place() {
-    // The page lists the id 2 of another table first.
-    let state = |stored: &[u32], listed: &[u32]| {
-        let mut state = table(&Vec::from_iter(stored.iter().map(|id| json!({ "k": id }))));
-        state.add(Table::read("r"), [json!({ "ids": listed }).to_string()]);
-        state
-    };
-    let (before, mut masks) = (state(&[], &[2]), Masks::new(&state(&[], &[2]), NOW_MS));
-    masks.learn_counters([&before, &state(&[3], &[2, 3]), &state(&[3, 4], &[2, 3, 4])], &[]);
-    let is_damaged =
-        |got: &State, wanted: &State| masks.difference(got, wanted).iter().any(|it| !it.is_a_gap);
-    let [old, new, wrong] = [state(&[2], &[2, 2]), state(&[3], &[2, 3]), state(&[3], &[2, 9])];
-    assert!(!is_damaged(&new, &old) && !is_damaged(&old, &new));
-    assert!(is_damaged(&wrong, &old) && is_damaged(&old, &wrong));
+fn skipped_ids_explain_each_other_in_any_rank_and_no_other_number() {
+    let masks = counting([json!({ "k": 1 }), json!({ "k": 2 })]);
+    let state = |ids: [u32; 2]| table(&ids.map(|id| json!({ "k": id })));
+    let skipped = masks.skipped_ids([&state([2, 5]), &state([1, 2])]);
+    for values in [["5", "1"], ["page-5", "page-2"], [MASK, "1"], ["5", MASK]] {
+        assert!(skipped.explain(values), "{values:?}");
+    }
+    for values in [["1", "5"], ["4", "1"], ["page-5", "line-1"], [MASK, "5"]] {
+        assert!(!skipped.explain(values), "{values:?}");
+    }
+    assert!(masks.skipped_ids([&state([2, 1]), &state([1, 2])]).is_empty());
 }
 
 #[test]

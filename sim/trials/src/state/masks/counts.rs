@@ -1,28 +1,10 @@
 //! The masks of columns that count their rows, and what follows from ids that a request has used up.
 
-use super::{Mask, Masks, REPEATED, surplus};
+use super::{Mask, Masks, REPEATED};
+use crate::state::counters::SkippedIds;
 use crate::state::shapes::steady;
-use crate::state::{Change, Location, Row, Source, State, Table, counters};
-use seedstorm_protocols::pattern::MASK;
+use crate::state::{Change, Location, Row, State, Table, counters};
 use std::collections::{BTreeMap, BTreeSet};
-
-/// Whether a column of a read has the same values in both states, but for the `renumbering`, and a mask covers only one
-/// side of the `change`. A page may list the ids of two tables, so that the id of a new row is an old value there.
-fn is_half_masked(change: &Change, states: [&State; 2], renumbering: &BTreeSet<(u64, u64)>) -> bool {
-    let is_renumbered = |column: &String| {
-        let values = states.map(|state| {
-            let rows = state.flat(&change.location.table).filter(|it| it.0 == change.location);
-            Vec::from_iter(rows.filter_map(|(_, mut row)| row.remove(column)))
-        });
-        let [got, wanted] = surplus(values);
-        let has_a_counterpart =
-            |own: &String| wanted.iter().any(|usual| counters::is_renumbered([own, usual], renumbering));
-        !got.is_empty() && got.len() == wanted.len() && got.iter().all(has_a_counterpart)
-    };
-    change.source() == Source::Read
-        && change.is_only_in(|values| values.contains(&MASK))
-        && change.columns().into_iter().all(is_renumbered)
-}
 
 impl Masks {
     /// From the states before a request, after it, and after a second one like it. What is noise stays noise.
@@ -89,11 +71,8 @@ impl Masks {
             }
         }
         changes.retain_mut(|change| {
-            let counts_rows = |column| got.contains_key(&(&change.location, column));
             let is_explained = !renumbering.is_empty()
-                && (change.is_only_in(|values| counters::is_renumbered(values, &renumbering))
-                    || change.columns().into_iter().all(counts_rows)
-                        && is_half_masked(change, states, &renumbering));
+                && change.is_only_in(|values| counters::is_renumbered(values, &renumbering));
             // A count that a read shows cannot be told from the id of the latest row, so the user is told of it.
             change.is_a_gap =
                 is_explained && change.source().is_shown() && got.keys().all(|it| *it.0 != change.location);
@@ -103,14 +82,13 @@ impl Masks {
         changes.extend(found);
     }
 
-    /// Each id of a new row in the first state that is not that of the second, with the latter.
-    pub(crate) fn renumbering(&self, states: [&State; 2]) -> BTreeSet<(u64, u64)> {
+    /// The ids of the new rows of two states, in the columns in which those are as many but not the same.
+    pub(crate) fn skipped_ids(&self, states: [&State; 2]) -> SkippedIds {
         let [got, wanted] = states.map(|state| self.counts(state));
         let columns = got.iter().filter_map(|(key, own)| Some((own, wanted.get(key)?)));
-        let pairs = columns.filter(|(own, usual)| own.len() == usual.len());
+        let columns = columns.filter(|(own, usual)| own.len() == usual.len() && own != usual);
         let numbers =
             |(own, usual): (&String, &String)| Some((counters::split(own)?.1, counters::split(usual)?.1));
-        let all = pairs.flat_map(|(own, usual)| own.iter().zip(usual)).filter_map(numbers);
-        all.filter(|(own, usual)| own != usual).collect()
+        SkippedIds(columns.flat_map(|(own, usual)| own.iter().zip(usual)).filter_map(numbers).collect())
     }
 }
