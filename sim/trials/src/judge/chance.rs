@@ -54,14 +54,14 @@ impl Judge<'_> {
         let slow = scene.point.clone().map(Some).into_iter().chain([None]).filter(|_| has_numbers);
         let slow = slow.map(|point| Scene { point, ..usual.varied(Variation::Slow) });
         let are_small = scene.is_a_race() && damage.changes.iter().all(is_in_small_numbers);
-        let restarts = match () {
+        let mut comparisons = match () {
             () if !has_gone_on || self.is_beyond_chance(seen, &damage)? => 0,
             () if !are_small && damage.changes.iter().all(|it| it.is_only_in(are_numbers)) => {
                 2 - u64::from(scene.is_a_race())
             }
             () => MOST_RESTARTS,
         };
-        let restarted = (1..=restarts).map(|salt| usual.varied(Variation::RestartedBefore(salt)));
+        let restarted = (1..=MOST_RESTARTS).map(|salt| usual.varied(Variation::RestartedBefore(salt)));
         // A word that is drawn may decide which other rows there are.
         let has_a_word =
             damage.changes.iter().any(|it| it.is_only_in(|values| !values.into_iter().any(has_digit)));
@@ -69,13 +69,15 @@ impl Judge<'_> {
         for varied in slow.chain(restarted) {
             let is_slow = varied.variation == Variation::Slow;
             if damage.changes.is_empty()
+                || !is_slow && comparisons == 0
                 || !damage.changes.iter().all(Change::is_in_values) && !has_a_word
                 || are_small && !is_slow && self.is_counted(seen, &damage)?
             {
                 break;
             }
             let (mut one, mut other) = (self.see(&usual)?, self.see(&varied)?);
-            if !is_slow && self.may_need_a_token() && self.lacks_its_effect([one, other])? {
+            let starts_over = !is_slow && self.may_need_a_token() && self.lacks_its_effect([one, other])?;
+            if starts_over {
                 other = self.see(&Scene { reloads_first: true, ..varied })?;
             }
             if is_slow && may_be_overtaken && self.has_the_same_damage(other, one, &damage)? {
@@ -83,14 +85,17 @@ impl Judge<'_> {
             }
             let earlier = if is_slow { None } else { last_restarted.replace(other) };
             // A restart also takes away what was only in memory, so then only another restarted run is its equal.
-            // A small number may be a counter in memory.
+            // A small number may be a counter in memory. A basket is emptied there, and filled twice in a cookie.
             let is_a_loss = |it: &Change| is_shown(it) && !it.is_in_values();
-            if !is_slow && (are_small || self.lacks_its_effect([one, other])?)
+            let has_another_basket = (starts_over || scene.is_a_race())
+                && !self.rehearsal().unstored_commands_before(self.setting.step).is_empty();
+            if !is_slow && (are_small || has_another_basket || self.lacks_its_effect([one, other])?)
                 || self.difference(one, other, Depth::Shown)?.iter().any(is_a_loss)
             {
                 let Some(earlier) = earlier else { continue };
                 one = earlier;
             }
+            comparisons -= u64::from(!is_slow);
             if one.answers.iter().map(|it| it.status).eq(other.answers.iter().map(|it| it.status)) {
                 if are_small && !is_slow {
                     self.learn_the_drawn_columns([one, other])?;

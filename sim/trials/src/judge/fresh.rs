@@ -5,7 +5,7 @@ use super::{Asked, Judge};
 use crate::observation::Answer;
 use crate::rehearsal::Replacements;
 use crate::scene::{Depth, Request};
-use crate::state::{Source, another};
+use crate::state::{Deadline, Source, another, precision_s};
 use seedstorm_load::walk::{Field, fields};
 use seedstorm_protocols::pattern::is_random;
 use std::collections::{BTreeSet, VecDeque};
@@ -87,9 +87,45 @@ impl<'a> Judge<'a> {
 
     /// The request with values of its own. `None` if it needs none to take effect twice, or if none help.
     pub(crate) fn fresh(&self, request: &Request) -> Asked<Option<Request>> {
+        if !request.replacements.is_empty() || request.body.is_some() {
+            return Ok(None);
+        }
+        match self.fresh_to_change_more(request)? {
+            None if self.memory.depth > Depth::Bare => self.fresh_to_extend_a_time(request),
+            found => Ok(found),
+        }
+    }
+
+    /// The request with values by which it moves a time in the future that a mere repetition leaves as it is. That time
+    /// may be all of its effect, and is masked until it is known to be extended.
+    pub(super) fn fresh_to_extend_a_time(&self, request: &Request) -> Asked<Option<Request>> {
+        let depth = self.memory.depth;
+        let (masks, once) = (self.masks(depth)?, self.reference(std::slice::from_ref(request), depth)?);
+        let mut times = masks.future_times_s(&once.state);
+        times.retain(|(location, _), _| !self.setting.is_incidental(location));
+        if times.is_empty() || self.setting.is_long() {
+            return Ok(None);
+        }
+        let twice = self.reference(&[request.clone(), request.clone()], depth)?;
+        times.retain(|deadline, time_s| masks.new_time_s(deadline, &twice.state) == Some(*time_s));
+        for replacements in candidates(&once.answers[0], true).into_iter().filter(|_| !times.is_empty()) {
+            let fresh = Request { replacements, ..request.clone() };
+            let both = self.reference(&[request.clone(), fresh.clone()], depth)?;
+            let is_extended = |(deadline, once_s): (&Deadline, &f64)| {
+                let slack_s = both.skew_s(&once) + precision_s(*once_s);
+                masks.new_time_s(deadline, &both.state).is_some_and(|both_s| both_s > once_s + slack_s)
+            };
+            if both.answers[1].is_success && times.iter().any(is_extended) {
+                return Ok(Some(fresh));
+            }
+        }
+        Ok(None)
+    }
+
+    fn fresh_to_change_more(&self, request: &Request) -> Asked<Option<Request>> {
         let (first, again) =
             (self.locations_changed(None, request)?, self.locations_changed(Some(request), request)?);
-        if again.is_superset(&first) || !request.replacements.is_empty() || request.body.is_some() {
+        if again.is_superset(&first) {
             return Ok(None);
         }
         let alone = self.reference(std::slice::from_ref(request), self.memory.depth)?;

@@ -3,7 +3,7 @@
 
 use super::{Asked, Damage, Judge, Seen, is_stored};
 use crate::scene::{Depth, Request, Scene};
-use crate::state::{Change, Location};
+use crate::state::{Change, Location, SkippedIds};
 use std::collections::BTreeSet;
 
 /// For one value of one request.
@@ -71,7 +71,7 @@ impl<'a> Judge<'a> {
             if skipped.is_empty() || !changes.iter().all(follows) {
                 continue;
             }
-            let logs = self.logs_of_attempts(order)?;
+            let logs = self.logs_of_attempts(order, &skipped)?;
             let is_harmless = |change: Change| {
                 change.is_only_in(|values| skipped.may_come_from(values))
                     || logs.contains(&change.location)
@@ -84,12 +84,13 @@ impl<'a> Judge<'a> {
         Ok(false)
     }
 
-    /// What these requests change even when they are repeated in vain. It differs with the number of retries.
-    fn logs_of_attempts(&self, requests: &[Request]) -> Asked<BTreeSet<Location>> {
+    /// What these requests change even when they are repeated in vain, that is without another row where ids were
+    /// `skipped`. It differs with the number of retries.
+    fn logs_of_attempts(&self, requests: &[Request], skipped: &SkippedIds) -> Asked<BTreeSet<Location>> {
         let mut logs = BTreeSet::new();
         for request in requests {
             let again = self.locations_changed(Some(request), request)?;
-            if !again.is_superset(&self.locations_changed(None, request)?) {
+            if self.locations_changed(None, request)?.difference(&again).any(|it| skipped.are_in(it)) {
                 logs.extend(again);
             }
         }

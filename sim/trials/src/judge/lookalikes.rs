@@ -48,6 +48,17 @@ impl Judge<'_> {
         })
     }
 
+    /// A request that is repeated with its idempotency key extends no time, so one with fresh values has to show that.
+    pub(super) fn find_a_rival_that_extends(&mut self) -> Asked<()> {
+        if self.memory.rival.is_none()
+            && let Some(fresh) = self.fresh_to_extend_a_time(&self.setting.own())?
+        {
+            self.memory.sent.extend(fresh.replacements.iter().map(|it| it.1.as_str()));
+            self.memory.rival = Some(fresh);
+        }
+        Ok(())
+    }
+
     /// A store may have it as a number, which is compared exactly, and a page as a text that looks like a token.
     fn shows_a_long_number(&self, masks: &Masks) -> Asked<bool> {
         let done = self.reference(&[self.setting.own()], Depth::Shown)?;

@@ -88,7 +88,7 @@ pub(crate) struct Memory {
     pub(crate) depth: Depth,
     /// What the trial's requests have in them.
     pub(crate) sent: String,
-    /// The other request of a race, once that is known to work. It has fresh values if it needs those to take effect.
+    /// A second request that is known to work, as in a race. It has fresh values if it needs those to take effect.
     pub(crate) rival: Option<Request>,
     /// For scenes without reads, and with.
     mask_sources: [Vec<MaskSource>; 2],
@@ -182,6 +182,9 @@ impl<'a> Judge<'a> {
     pub(crate) fn judge(&mut self, scene: &Scene) -> Asked<Option<Alarm>> {
         if self.memory.depth == Depth::Bare {
             return self.compare_the_stores(scene).map(|()| None);
+        }
+        if scene.requests == [self.setting.own()] {
+            self.find_a_rival_that_extends()?;
         }
         if scene.is_a_power_loss() {
             self.forget_the_lost_sessions();

@@ -88,23 +88,31 @@ fn differ_in_numbers(values: [&str; 2], is_allowed: impl Fn((u64, u64)) -> bool)
 }
 
 /// The ids of the new rows of a scene that has skipped some, each with the id of the same rank in a reference run.
-pub(crate) struct SkippedIds(pub(super) BTreeSet<(u64, u64)>);
+#[derive(Default)]
+pub(crate) struct SkippedIds {
+    pub(super) pairs: BTreeSet<(u64, u64)>,
+    pub(super) locations: BTreeSet<Location>,
+}
 
 impl SkippedIds {
+    pub(crate) fn are_in(&self, location: &Location) -> bool {
+        self.locations.contains(location)
+    }
+
     pub(crate) fn is_empty(&self) -> bool {
-        self.0.is_empty()
+        self.pairs.is_empty()
     }
 
     /// Whether two links name the entry of the same rank.
     pub(crate) fn lead_alike(&self, links: [&str; 2]) -> bool {
-        is_renumbered(links, &self.0)
+        is_renumbered(links, &self.pairs)
     }
 
     /// Whether two values differ only in these ids, of whatever rank. A mask may cover one of them: a page that lists
     /// the ids of two tables may have the other among its old values.
     pub(crate) fn explain(&self, [got, wanted]: [&str; 2]) -> bool {
-        let is_own = |id: u64| self.0.iter().any(|pair| pair.0 == id);
-        let is_usual = |id: u64| self.0.iter().any(|pair| pair.1 == id);
+        let is_own = |id: u64| self.pairs.iter().any(|pair| pair.0 == id);
+        let is_usual = |id: u64| self.pairs.iter().any(|pair| pair.1 == id);
         got == MASK && split(wanted).is_some_and(|it| is_usual(it.1))
             || wanted == MASK && split(got).is_some_and(|it| is_own(it.1))
             || differ_in_numbers([got, wanted], |(own, usual)| is_own(own) && is_usual(usual))
@@ -113,6 +121,6 @@ impl SkippedIds {
     /// Whether a number is as far ahead as one of the ids, as the counter that gives them is.
     pub(crate) fn may_come_from(&self, values: [&str; 2]) -> bool {
         let [Some((_, got)), Some((_, wanted))] = values.map(split) else { return false };
-        got > wanted && self.0.iter().any(|(own, usual)| own.checked_sub(*usual) == Some(got - wanted))
+        got > wanted && self.pairs.iter().any(|(own, usual)| own.checked_sub(*usual) == Some(got - wanted))
     }
 }

@@ -85,10 +85,15 @@ impl Masks {
     /// The ids of the new rows of two states, in the columns in which those are as many but not the same.
     pub(crate) fn skipped_ids(&self, states: [&State; 2]) -> SkippedIds {
         let [got, wanted] = states.map(|state| self.counts(state));
-        let columns = got.iter().filter_map(|(key, own)| Some((own, wanted.get(key)?)));
-        let columns = columns.filter(|(own, usual)| own.len() == usual.len() && own != usual);
         let numbers =
             |(own, usual): (&String, &String)| Some((counters::split(own)?.1, counters::split(usual)?.1));
-        SkippedIds(columns.flat_map(|(own, usual)| own.iter().zip(usual)).filter_map(numbers).collect())
+        let mut skipped = SkippedIds::default();
+        for (key @ (location, _), own) in &got {
+            if let Some(usual) = wanted.get(key).filter(|usual| own.len() == usual.len() && own != *usual) {
+                skipped.pairs.extend(own.iter().zip(usual).filter_map(numbers));
+                skipped.locations.insert((*location).clone());
+            }
+        }
+        skipped
     }
 }

@@ -3,7 +3,8 @@
 
 use super::Masks;
 use crate::state::shapes::as_a_time;
-use crate::state::{Change, Location, Row, State};
+use crate::state::{Change, Location, Row, Shape, State};
+use std::collections::BTreeMap;
 
 /// An application may cut a time to its minute.
 const MINUTE_S: f64 = 60.0;
@@ -31,6 +32,15 @@ impl Masks {
     pub(crate) fn new_time_s(&self, deadline @ (location, column): &Deadline, state: &State) -> Option<f64> {
         let is_new = |(_, value): &(f64, String)| self.is_new(location, &(column.clone(), value.clone()));
         self.times(state, deadline).into_iter().rfind(is_new).map(|(time_s, _)| time_s)
+    }
+
+    /// Those times of a state that are masked, and lie in the future.
+    pub(crate) fn future_times_s(&self, state: &State) -> BTreeMap<Deadline, f64> {
+        let masked =
+            self.nominees(state).into_keys().filter(|it| it.2 == Shape::Time && !self.exact.contains(it));
+        let with_its_time = |deadline: Deadline| Some((self.new_time_s(&deadline, state)?, deadline));
+        let times = masked.filter_map(|(location, column, _)| with_its_time((location, column)));
+        times.filter(|(time_s, _)| *time_s > self.now_s + MINUTE_S).map(|(time_s, it)| (it, time_s)).collect()
     }
 
     /// The present, and the times in a column before the step.

@@ -9,12 +9,16 @@ import secrets
 import select
 import sqlite3
 import sys
+import threading
 import time
 from datetime import datetime, timedelta
 from http.server import BaseHTTPRequestHandler, HTTPServer, ThreadingHTTPServer
+from pathlib import Path
 
 IS_FIXED = sys.argv[1] != "broken"
 RENT = timedelta(minutes=10)
+RENTAL = Path("/data/rental")
+LOCK = threading.Lock()
 QUARTER_S = 900
 TOKEN = secrets.token_hex(8)
 memory = {"votes": 40, "worker": "ann"}
@@ -24,7 +28,7 @@ CREATE TABLE IF NOT EXISTS item (id INTEGER PRIMARY KEY, kind, value);
 CREATE TABLE IF NOT EXISTS part (item, name);
 CREATE TABLE IF NOT EXISTS access (path);
 CREATE TABLE IF NOT EXISTS document AS SELECT 0 is_archived, 1 revision;
-INSERT OR IGNORE INTO cell VALUES ('votes', 40), ('gift', 1), ('seats', 1), ('next', 7);
+INSERT OR IGNORE INTO cell VALUES ('votes', 40), ('gift', 1), ('seats', 1), ('next', 7), ('pin', 482913);
 INSERT OR IGNORE INTO cell VALUES ('place of ann', 1), ('place of bob', 2), ('place of cleo', 3);
 """
 UPDATES = {
@@ -105,9 +109,39 @@ def add_optimistically(db):
             return 200, {"id": key}
 
 
-def post(db, name, argument):
+def comment(db):
+    """A second attempt has a new id, but the count that the first has read."""
+    count = value_of(db, "comments") or 0
+    reply = add_optimistically(db)
+    put(db, "comments", count + 1)
+    db.execute("INSERT INTO part SELECT 0, 'watcher' WHERE NOT EXISTS (SELECT 1 FROM part)")
+    return reply
+
+
+def rent(key):
+    """The keys are in memory, and the time is in a file, which no dump reads."""
+    with LOCK if IS_FIXED else contextlib.nullcontext():
+        if key not in memory:
+            memory[key] = "used"
+            until = UPDATES["meter"](int(RENTAL.read_text() or 0))
+            with RENTAL.open("r+") as file:
+                file.write(str(until))
+    return 200, {}
+
+
+def post(db, name, argument, basket):
     if name == "optimistic":
         return add_optimistically(db)
+    elif name == "comment":
+        return comment(db)
+    elif name == "trolley":
+        memory["trolley"] = "milk"
+    elif name == "wheel":
+        put(db, "list", (value_of(db, "list") or "bread") + ", " + memory.get("trolley", "nothing"))
+    elif name == "pin":
+        db.execute("UPDATE cell SET value = ? WHERE name = 'pin'", [random.randrange(100_000, 999_999)])
+        if "promo" in memory:
+            db.execute("INSERT INTO access VALUES ('promo')")
     elif name in ("append", "dye") and argument != TOKEN:
         return 400, {}
     elif name == "jot" and argument != TOKEN:
@@ -117,7 +151,7 @@ def post(db, name, argument):
             add(db, "ticket")
         return 200, {"token": TOKEN}
     elif name in ("append", "jot"):
-        put(db, "list", (value_of(db, "list") or "bread") + ", milk")
+        put(db, "list", (value_of(db, "list") or "bread") + ", " + (basket or "milk"))
     elif name == "dye":
         put(db, "colour", "".join(random.choices("abcdefgh", k=5)))
     elif name == "buy":
@@ -211,6 +245,11 @@ def get(db, name, argument):
         return b"\0".join(row[0].encode() for row in db.execute("SELECT kind FROM item ORDER BY id"))
     elif name == "index":
         return {"cursor": "next"}
+    elif name == "rental":
+        return {"until": int(RENTAL.read_text() or 0)}
+    elif name == "promo":
+        memory["promo"] = "seen"
+        return {"title": "Lockers"}
     elif name == "form":
         return {"token": TOKEN}
     elif name == "hashed":
@@ -237,7 +276,7 @@ class Handler(BaseHTTPRequestHandler):
         self.wfile.write(f"HTTP/1.0 {status} X\r\n{header}content-length: {len(data)}\r\n\r\n".encode() + data)
 
     def route(self):
-        return [*self.path.removesuffix("?log").split("/")[1:], ""][:2]
+        return [*self.path.partition("?")[0].split("/")[1:], ""][:2]
 
     def do_GET(self):
         with connect() as db:
@@ -250,7 +289,15 @@ class Handler(BaseHTTPRequestHandler):
             self.answer(200, {} if is_withheld or cookie else get(db, *self.route()), cookie)
 
     def do_POST(self):
+        cookie = self.headers.get("cookie", "")
+        basket = cookie.removeprefix("basket=") if cookie.startswith("basket=") else ""
+        if self.path == "/basket":
+            return self.answer(200, {}, f"set-cookie: basket={basket}milk.\r\n")
+        if self.path == "/rent":
+            return self.answer(*rent(self.headers["x-rental"]))
         with connect() as db:
+            if self.path.endswith("?unsynced"):
+                db.execute("PRAGMA synchronous = OFF")
             if IS_FIXED:
                 db.execute("BEGIN IMMEDIATE")
             key = self.headers["x-once"]
@@ -259,13 +306,14 @@ class Handler(BaseHTTPRequestHandler):
             if key and has(db, key):
                 return self.answer(int(key[-3:]), {})
             name, argument = self.route()
-            reply = post(db, name, argument or self.headers.get("cookie", "").removeprefix("session="))
+            reply = post(db, name, argument or cookie.removeprefix("session="), basket)
             if key:
                 add(db, key)
             db.commit()
         self.answer(*reply)
 
 
+RENTAL.touch()
 with connect() as first:
     first.executescript(SCHEMA)
     memory["votes"] = value_of(first, "votes")

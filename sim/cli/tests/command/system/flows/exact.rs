@@ -187,6 +187,55 @@ fn a_ticket_that_ends_with_a_restart_hides_no_damage_and_makes_none_of_a_drawn_w
 }
 
 #[test]
+fn a_basket_that_a_restart_empties_or_fills_twice_hides_no_damage() {
+    let in_a_cookie =
+        ["POST /basket", "POST /ticket token /token", "POST /append/${token}", "GET /cell/list"];
+    for steps in [&in_a_cookie[..], &["POST /trolley", "POST /wheel", "GET /cell/list"]] {
+        let (sandbox, file) = application("races", "broken", steps);
+        assert!(sandbox.test(&file, 6, 1).contains("milk"), "{steps:?}");
+    }
+}
+
+#[test]
+fn a_drawn_number_is_noise_although_its_step_stores_less_after_a_restart() {
+    let (sandbox, file) = application("races", "broken", &["GET /promo", "POST /pin", "GET /cell/pin"]);
+    sandbox.test(&file, 6, 0);
+}
+
+#[test]
+fn a_skipped_id_does_not_excuse_a_count_that_has_lost_an_update() {
+    let (sandbox, file) = application("races", "broken", &["POST /comment", "GET /cell/comments"]);
+    sandbox.write("exact.py", sandbox.read("exact.py").replace("value + 100", "value - 40"));
+    assert!(sandbox.test(&file, 2, 1).contains("at 1"));
+}
+
+#[test]
+fn a_power_loss_must_not_take_a_time_that_was_bought_with_an_idempotency_key() {
+    for (query, code) in [("?unsynced", 1), ("", 0)] {
+        let update = format!("POST /update/meter{query}");
+        let (sandbox, file) =
+            application("durability", "fixed", &["POST /update/meter", &update, "GET /cell/meter"]);
+        let with_a_key =
+            "headers = { x-once = 'a3f9c2d41b7e-200', x-version = 'v2' }\n[[flow.step]]\nmethod = 'GET'";
+        sandbox.write(
+            "visit.toml",
+            sandbox.read("visit.toml").replace("[[flow.step]]\nmethod = 'GET'", with_a_key),
+        );
+        sandbox.test(&file, 3, code);
+    }
+}
+
+#[test]
+fn a_race_with_another_key_must_not_lose_a_time_that_is_all_of_its_known_effect() {
+    for (mode, code) in [("broken", 1), ("fixed", 0)] {
+        let (sandbox, file) = application("races", mode, &["POST /rent", "GET /rental"]);
+        let with_a_key = "path = '/rent'\nheaders.x-rental = 'a3f9c2d41b7e5086'";
+        sandbox.write("visit.toml", sandbox.read("visit.toml").replace("path = '/rent'", with_a_key));
+        sandbox.test(&file, 2, code);
+    }
+}
+
+#[test]
 fn a_read_that_alone_tells_of_a_logout_does_not_erase_the_damage() {
     let steps = ["GET /welcome", "POST /update/votes", "GET /cell/votes", "GET /inbox"];
     let (sandbox, file) = application("races", "broken", &steps);
