@@ -29,7 +29,7 @@ pub struct Request {
     pub(crate) overtakes: bool,
     /// The clocks leap so often before it, for a job that waits for its time.
     pub(crate) leaps: usize,
-    /// In a scene of service, its form is loaded again for each copy.
+    /// Its form is loaded again before it, and before each of its copies.
     pub(crate) reloads: bool,
     /// The application is restarted before it.
     pub(crate) follows_a_restart: bool,
@@ -48,6 +48,11 @@ impl From<usize> for Request {
 }
 
 impl Request {
+    /// Whether it has a key of its own, which the client has made up or another form has given it.
+    pub(crate) fn is_fresh(&self) -> bool {
+        self.reloads || !self.replacements.is_empty()
+    }
+
     /// One of many. If it has fresh values, each copy has its own.
     pub(crate) fn copy(&self, number: usize) -> Self {
         let numbered = |(old, new): &(String, String)| {

@@ -45,8 +45,9 @@ fn judged(recording: Value) -> Option<Vec<Finding>> {
 }
 
 fn findings(name: &str) -> Vec<Finding> {
-    judged(recording(name))
-        .unwrap_or_else(|| panic!("the judge asks for new scenes: run recordings/renew {name}"))
+    judged(recording(name)).unwrap_or_else(|| {
+        panic!("the judge asks for new scenes: run recordings/renew {}", name.replace(' ', "-"))
+    })
 }
 
 fn sentences(findings: &[Finding]) -> Vec<&String> {

@@ -29,6 +29,11 @@ fn are_numbers(values: [&str; 2]) -> bool {
         || one == other && !one.contains(char::is_alphabetic) && values.into_iter().all(has_digit)
 }
 
+fn differ_only_in_digits(values: [&str; 2]) -> bool {
+    let [one, other] = values.map(|it| it.replace(|it: char| it.is_ascii_digit(), ""));
+    one == other
+}
+
 impl Rehearsal {
     /// The read whose reply a change is in.
     pub(crate) fn read_of(&self, change: &Change) -> Option<usize> {
@@ -61,10 +66,14 @@ impl Judge<'_> {
             }
             () => MOST_RESTARTS,
         };
-        let restarted = (1..=MOST_RESTARTS).map(|salt| usual.varied(Variation::RestartedBefore(salt)));
+        let restarted = (1..=MOST_RESTARTS + 1).map(|salt| usual.varied(Variation::RestartedBefore(salt)));
         // A word that is drawn may decide which other rows there are.
         let has_a_word =
             damage.changes.iter().any(|it| it.is_only_in(|values| !values.into_iter().any(has_digit)));
+        let has_a_basket = !self.rehearsal().unstored_commands_before(self.setting.step).is_empty();
+        // A race has no restart, so what one changes is noise there only if it is a number, such as that of a process.
+        let may_rest_on_memory = scene.is_a_race()
+            && (has_a_basket || !damage.changes.iter().all(|it| it.is_only_in(differ_only_in_digits)));
         let mut last_restarted = None;
         for varied in slow.chain(restarted) {
             let is_slow = varied.variation == Variation::Slow;
@@ -76,7 +85,9 @@ impl Judge<'_> {
                 break;
             }
             let (mut one, mut other) = (self.see(&usual)?, self.see(&varied)?);
-            let starts_over = !is_slow && self.may_need_a_token() && self.lacks_its_effect([one, other])?;
+            let starts_over = !is_slow
+                && self.may_need_a_token()
+                && (may_rest_on_memory || self.lacks_its_effect([one, other])?);
             if starts_over {
                 other = self.see(&Scene { reloads_first: true, ..varied })?;
             }
@@ -87,9 +98,8 @@ impl Judge<'_> {
             // A restart also takes away what was only in memory, so then only another restarted run is its equal.
             // A small number may be a counter in memory. A basket is emptied there, and filled twice in a cookie.
             let is_a_loss = |it: &Change| is_shown(it) && !it.is_in_values();
-            let has_another_basket = (starts_over || scene.is_a_race())
-                && !self.rehearsal().unstored_commands_before(self.setting.step).is_empty();
-            if !is_slow && (are_small || has_another_basket || self.lacks_its_effect([one, other])?)
+            let is_unlike = are_small || may_rest_on_memory || starts_over && has_a_basket;
+            if !is_slow && (is_unlike || self.lacks_its_effect([one, other])?)
                 || self.difference(one, other, Depth::Shown)?.iter().any(is_a_loss)
             {
                 let Some(earlier) = earlier else { continue };

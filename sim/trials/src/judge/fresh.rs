@@ -91,7 +91,7 @@ impl<'a> Judge<'a> {
             return Ok(None);
         }
         match self.fresh_to_change_more(request)? {
-            None if self.memory.depth > Depth::Bare => self.fresh_to_extend_a_time(request),
+            None => self.fresh_to_extend_a_time(request),
             found => Ok(found),
         }
     }
@@ -99,17 +99,23 @@ impl<'a> Judge<'a> {
     /// The request with values by which it moves a time in the future that a mere repetition leaves as it is. That time
     /// may be all of its effect, and is masked until it is known to be extended.
     pub(super) fn fresh_to_extend_a_time(&self, request: &Request) -> Asked<Option<Request>> {
+        if self.setting.is_long() {
+            return Ok(None);
+        }
         let depth = self.memory.depth;
         let (masks, once) = (self.masks(depth)?, self.reference(std::slice::from_ref(request), depth)?);
         let mut times = masks.future_times_s(&once.state);
         times.retain(|(location, _), _| !self.setting.is_incidental(location));
-        if times.is_empty() || self.setting.is_long() {
+        if times.is_empty() {
             return Ok(None);
         }
         let twice = self.reference(&[request.clone(), request.clone()], depth)?;
         times.retain(|deadline, time_s| masks.new_time_s(deadline, &twice.state) == Some(*time_s));
-        for replacements in candidates(&once.answers[0], true).into_iter().filter(|_| !times.is_empty()) {
-            let fresh = Request { replacements, ..request.clone() };
+        let made_up = candidates(&once.answers[0], true).into_iter();
+        let made_up = made_up.map(|replacements| Request { replacements, ..request.clone() });
+        let has_a_form = !self.rehearsal().forms_of(request.step).is_empty();
+        let from_another_form = has_a_form.then(|| Request { reloads: true, ..request.clone() });
+        for fresh in made_up.chain(from_another_form).filter(|_| !times.is_empty()) {
             let both = self.reference(&[request.clone(), fresh.clone()], depth)?;
             let is_extended = |(deadline, once_s): (&Deadline, &f64)| {
                 let slack_s = both.skew_s(&once) + precision_s(*once_s);

@@ -12,9 +12,10 @@ impl Judge<'_> {
         let mut judges = Vec::new();
         // A query without `ORDER BY` may give its rows in any order, so that alone is no damage. It shows some if stored
         // values differ too, such as positions. Two requests that differ may rightly come in either order in each list.
-        let are_alike = scene.requests.iter().all(|request| {
-            request.step == self.setting.step && request.replacements.is_empty() && !request.is_second
-        });
+        let are_alike = scene
+            .requests
+            .iter()
+            .all(|request| request.step == self.setting.step && !request.is_fresh() && !request.is_second);
         if are_alike && data.clone().any(Change::is_in_values) {
             let mut judge = self.colleague();
             judge.memory.are_replies_ordered = true;

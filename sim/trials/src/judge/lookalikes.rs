@@ -108,11 +108,7 @@ impl Judge<'_> {
         request: &Request,
         depth: Depth,
     ) -> Asked<bool> {
-        let fresh = self
-            .memory
-            .rival
-            .as_ref()
-            .filter(|rival| rival.step == request.step && !rival.replacements.is_empty());
+        let fresh = self.memory.rival.as_ref().filter(|rival| rival.step == request.step && rival.is_fresh());
         let both = [request.clone(), fresh.unwrap_or(request).clone()];
         let (once, twice) = (self.reference(&both[..1], depth)?, self.reference(&both, depth)?);
         let time_s = |run: Seen<'_>| masks.new_time_s(deadline, &run.state);

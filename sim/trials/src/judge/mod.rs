@@ -180,11 +180,11 @@ impl<'a> Judge<'a> {
 
     /// The state must be that of a serial order of the requests, with or without those that were not acknowledged.
     pub(crate) fn judge(&mut self, scene: &Scene) -> Asked<Option<Alarm>> {
-        if self.memory.depth == Depth::Bare {
-            return self.compare_the_stores(scene).map(|()| None);
-        }
         if scene.requests == [self.setting.own()] {
             self.find_a_rival_that_extends()?;
+        }
+        if self.memory.depth == Depth::Bare {
+            return self.compare_the_stores(scene).map(|()| None);
         }
         if scene.is_a_power_loss() {
             self.forget_the_lost_sessions();

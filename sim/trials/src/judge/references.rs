@@ -29,6 +29,7 @@ struct MaskKey {
     are_replies_ordered: bool,
     reads_late: bool,
     sent: String,
+    rival: Option<Request>,
     sources: Vec<MaskSource>,
 }
 
@@ -124,6 +125,7 @@ impl<'a> Judge<'a> {
             are_replies_ordered: has_reads && self.memory.are_replies_ordered,
             reads_late: has_reads && self.memory.reads_late,
             sent: self.memory.sent.clone(),
+            rival: self.memory.rival.clone(),
             sources: self.memory.mask_sources[usize::from(has_reads)].clone(),
         }
     }

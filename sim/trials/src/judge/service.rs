@@ -78,7 +78,7 @@ impl<'a> Judge<'a> {
         let reloads = !self.rehearsal().forms_of(own.step).is_empty()
             && !works_again()?
             && !self.saves_again(&own, &fresh)?;
-        Ok(Request { reloads, ..fresh })
+        Ok(Request { reloads: reloads || fresh.reloads, ..fresh })
     }
 
     /// An edit that is sent again changes nothing, but it has done its work if it updates the same table once more.

@@ -65,7 +65,7 @@ pub(super) fn between(
         return Ok(Vec::new());
     }
     judge.memory.sent += &answer.sent.concat();
-    if judge.memory.rival.is_none() || pair[1].step == pair[0].step && !pair[1].replacements.is_empty() {
+    if judge.memory.rival.is_none() || pair[1].step == pair[0].step && pair[1].is_fresh() {
         judge.memory.rival = Some(pair[1].clone());
     }
     judge.memory.sent.extend(pair[1].replacements.iter().map(|it| it.1.as_str()));

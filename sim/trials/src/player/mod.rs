@@ -258,6 +258,9 @@ impl<'a, L: Lab> Player<'a, L> {
 
     /// Sends a request, and then loads the page that it redirects to. Only that page says whether it has worked.
     async fn submit(&self, request: &Request, mut walk: Walk) -> Sent {
+        if request.reloads {
+            self.reload_forms(request.step, &mut walk).await;
+        }
         let mut answer = ask(self.lab, request, &mut walk).await;
         if answer.status.is_some_and(|status| status / 100 == 3) {
             let page = match self.loads_pages {

@@ -44,7 +44,7 @@ impl<L: Lab> Player<'_, L> {
         };
         for request in &lead {
             let answer;
-            (answer, walk) = self.submit(request, self.with_its_form(request, &walk).await).await;
+            (answer, walk) = self.submit(request, walk.clone()).await;
             seen.service.accepted += usize::from(answer.is_success);
             self.settle(Depth::Stored).await;
         }

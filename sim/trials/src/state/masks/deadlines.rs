@@ -40,7 +40,7 @@ impl Masks {
             self.nominees(state).into_keys().filter(|it| it.2 == Shape::Time && !self.exact.contains(it));
         let with_its_time = |deadline: Deadline| Some((self.new_time_s(&deadline, state)?, deadline));
         let times = masked.filter_map(|(location, column, _)| with_its_time((location, column)));
-        times.filter(|(time_s, _)| *time_s > self.now_s + MINUTE_S).map(|(time_s, it)| (it, time_s)).collect()
+        times.filter(|(time_s, _)| *time_s > self.now_s).map(|(time_s, it)| (it, time_s)).collect()
     }
 
     /// The present, and the times in a column before the step.

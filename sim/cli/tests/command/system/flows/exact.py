@@ -136,6 +136,11 @@ def post(db, name, argument, basket):
         return comment(db)
     elif name == "trolley":
         memory["trolley"] = "milk"
+        if argument == "logged":
+            add(db, "event")
+    elif name == "lock":
+        drawn = random.randrange(100_000, 999_999) if "trolley" in memory else 0
+        db.execute("UPDATE cell SET value = ? WHERE name = 'pin'", [drawn])
     elif name == "wheel":
         put(db, "list", (value_of(db, "list") or "bread") + ", " + memory.get("trolley", "nothing"))
     elif name == "pin":
@@ -245,6 +250,8 @@ def get(db, name, argument):
         return b"\0".join(row[0].encode() for row in db.execute("SELECT kind FROM item ORDER BY id"))
     elif name == "index":
         return {"cursor": "next"}
+    elif name == "key":
+        return {"key": secrets.token_hex(8)}
     elif name == "rental":
         return {"until": int(RENTAL.read_text() or 0)}
     elif name == "promo":

@@ -190,16 +190,19 @@ fn a_ticket_that_ends_with_a_restart_hides_no_damage_and_makes_none_of_a_drawn_w
 fn a_basket_that_a_restart_empties_or_fills_twice_hides_no_damage() {
     let in_a_cookie =
         ["POST /basket", "POST /ticket token /token", "POST /append/${token}", "GET /cell/list"];
-    for steps in [&in_a_cookie[..], &["POST /trolley", "POST /wheel", "GET /cell/list"]] {
+    let in_memory = ["POST /trolley", "POST /trolley/logged"].map(|it| [it, "POST /wheel", "GET /cell/list"]);
+    for steps in [&in_a_cookie[..], &in_memory[0], &in_memory[1]] {
         let (sandbox, file) = application("races", "broken", steps);
         assert!(sandbox.test(&file, 6, 1).contains("milk"), "{steps:?}");
     }
 }
 
 #[test]
-fn a_drawn_number_is_noise_although_its_step_stores_less_after_a_restart() {
-    let (sandbox, file) = application("races", "broken", &["GET /promo", "POST /pin", "GET /cell/pin"]);
-    sandbox.test(&file, 6, 0);
+fn a_drawn_number_is_noise_although_its_step_stores_less_or_draws_none_after_a_restart() {
+    for [first, second] in [["GET /promo", "POST /pin"], ["POST /trolley", "POST /lock"]] {
+        let (sandbox, file) = application("races", "broken", &[first, second, "GET /cell/pin"]);
+        sandbox.test(&file, 8, 0);
+    }
 }
 
 #[test]
@@ -228,10 +231,13 @@ fn a_power_loss_must_not_take_a_time_that_was_bought_with_an_idempotency_key() {
 #[test]
 fn a_race_with_another_key_must_not_lose_a_time_that_is_all_of_its_known_effect() {
     for (mode, code) in [("broken", 1), ("fixed", 0)] {
-        let (sandbox, file) = application("races", mode, &["POST /rent", "GET /rental"]);
-        let with_a_key = "path = '/rent'\nheaders.x-rental = 'a3f9c2d41b7e5086'";
-        sandbox.write("visit.toml", sandbox.read("visit.toml").replace("path = '/rent'", with_a_key));
-        sandbox.test(&file, 2, code);
+        for key in ["a3f9c2d41b7e5086", "${key}"] {
+            let (sandbox, file) =
+                application("races", mode, &["GET /key key /key", "POST /rent", "GET /rental"]);
+            let with_a_key = format!("path = '/rent'\nheaders.x-rental = '{key}'");
+            sandbox.write("visit.toml", sandbox.read("visit.toml").replace("path = '/rent'", &with_a_key));
+            sandbox.test(&file, 2, code);
+        }
     }
 }
 
