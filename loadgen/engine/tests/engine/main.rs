@@ -10,6 +10,7 @@
 mod client;
 mod flows;
 mod goose_scenarios;
+mod highest;
 mod import;
 mod merge;
 mod protocols;

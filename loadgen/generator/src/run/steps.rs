@@ -5,6 +5,7 @@ use super::observer::Observer;
 use super::transfer::{self, Reading};
 use super::{Hooks, limits};
 use crate::LoadError;
+use crate::connection::Failure;
 use crate::generator::{Emission, Executor, Order, Source};
 use crate::measurement::cpu::Snapshot;
 use crate::measurement::latency::summary;
@@ -25,6 +26,8 @@ pub(super) const LEAD: Duration = Duration::from_millis(20);
 const NAP: Duration = Duration::from_millis(50);
 /// Beyond the longest arrival, how long a step may take to answer what is under way.
 const DRAIN: Duration = Duration::from_secs(1);
+/// So that a search ends on a target that never recovers from an overload.
+const RECOVERY_STEPS_MAX: usize = 10;
 pub(super) const SECOND: Duration = Duration::from_secs(1);
 
 /// What makes tickets, and what counts them.
@@ -93,7 +96,7 @@ impl<'a> Load<'a> {
             let schedule = self.plan.schedule(rate);
             let shown = if self.plan.options.concurrency.is_some() { 0.0 } else { rate };
             let length = if self.plan.ends_by_count() { Duration::ZERO } else { schedule.length() };
-            self.rest_after(results.load.steps.last())?;
+            self.let_the_target_recover(&results.load.steps, &mut number, climb.steps() + 1)?;
             self.progress.step_started(results.load.steps.len(), climb.steps() + 1, shown, length);
             if let Some((step, breakdown)) = self.step(number, shown, &schedule)? {
                 number += 1;
@@ -119,17 +122,37 @@ impl<'a> Load<'a> {
         Ok(results)
     }
 
-    /// A search goes on with a lower rate, which must not pay for the requests that the step before has given up on:
-    /// the target may still be working on them.
-    fn rest_after(&mut self, step: Option<&LoadStep>) -> Result<(), LoadError> {
-        let timeout = self.plan.request_timeout;
+    /// The next step of a search must not pay for the requests that the last has given up on: the target may work on
+    /// them for many times the timeout. So the lowest sustained rate comes again, until none of its requests times out.
+    /// Those steps have their `number`, but no place in the report.
+    fn let_the_target_recover(
+        &mut self,
+        steps: &[LoadStep],
+        number: &mut usize,
+        planned: usize,
+    ) -> Result<(), LoadError> {
+        // By its class and not by its latency, since a driver has a timeout of its own.
+        let timeout = Failure::Timeout.to_string();
         let has_timed_out =
-            step.is_some_and(|step| !step.carried && step.intended.max_us as u128 >= timeout.as_micros());
-        if self.plan.options.knee && has_timed_out {
-            self.watch_until(Instant::now() + timeout)
-        } else {
-            Ok(())
+            |step: &LoadStep| !step.carried && step.errors.iter().any(|it| it.class == timeout);
+        if !self.plan.options.knee || !steps.last().is_some_and(has_timed_out) {
+            return Ok(());
         }
+        self.watch_until(Instant::now() + self.plan.request_timeout)?;
+        let sustained = steps.iter().filter(|step| step.carried).map(|step| step.target_rps);
+        let Some(rate) = sustained.min_by(f64::total_cmp) else { return Ok(()) };
+        let schedule = self.plan.schedule(rate);
+        for _ in 0..RECOVERY_STEPS_MAX {
+            self.progress.step_started(steps.len(), planned, rate, schedule.length());
+            let step = self.step(*number, rate, &schedule)?;
+            *number += 1;
+            if self.is_cancelled() || !step.is_some_and(|(step, _)| has_timed_out(&step)) {
+                return Ok(());
+            }
+        }
+        let reason = format!("requests still time out at {rate}/s, which was sustained before the overload");
+        self.progress.note(&format!("{reason}, so the knee may be too low"));
+        Ok(())
     }
 
     /// Drives one schedule. `None` when the run was cancelled before anything counted.

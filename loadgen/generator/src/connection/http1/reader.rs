@@ -250,7 +250,8 @@ struct Framing {
 impl Framing {
     fn of(lines: &[u8]) -> Self {
         let mut said = Self::default();
-        for line in each_line(lines) {
+        // Most lines are told from the four below by their first letter.
+        for line in each_line(lines).filter(|line| matches!(line[0], b'c' | b'C' | b't' | b'T')) {
             if let Some(value) = value(line, "content-length").filter(|value| !value.is_empty()) {
                 let digits = value.strip_prefix(b"+").unwrap_or(value);
                 let (length, rest) = number(digits, 10);
