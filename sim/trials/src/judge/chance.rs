@@ -34,6 +34,12 @@ fn differ_only_in_digits(values: [&str; 2]) -> bool {
     one == other
 }
 
+/// With how many restarted runs the `damage` is compared. Large numbers that are drawn hardly ever agree.
+fn comparisons_for(scene: &Scene, damage: &Damage, are_small: bool) -> u64 {
+    let are_large = !are_small && damage.changes.iter().all(|it| it.is_only_in(are_numbers));
+    if are_large { 2 - u64::from(scene.is_a_race()) } else { MOST_RESTARTS }
+}
+
 impl Rehearsal {
     /// The read whose reply a change is in.
     pub(crate) fn read_of(&self, change: &Change) -> Option<usize> {
@@ -59,13 +65,8 @@ impl Judge<'_> {
         let slow = scene.point.clone().map(Some).into_iter().chain([None]).filter(|_| has_numbers);
         let slow = slow.map(|point| Scene { point, ..usual.varied(Variation::Slow) });
         let are_small = scene.is_a_race() && damage.changes.iter().all(is_in_small_numbers);
-        let mut comparisons = match () {
-            () if !has_gone_on || self.is_beyond_chance(seen, &damage)? => 0,
-            () if !are_small && damage.changes.iter().all(|it| it.is_only_in(are_numbers)) => {
-                2 - u64::from(scene.is_a_race())
-            }
-            () => MOST_RESTARTS,
-        };
+        let may_be_drawn = has_gone_on && !self.is_beyond_chance(seen, &damage)?;
+        let mut comparisons = if may_be_drawn { comparisons_for(scene, &damage, are_small) } else { 0 };
         let restarted = (1..=MOST_RESTARTS + 1).map(|salt| usual.varied(Variation::RestartedBefore(salt)));
         // A word that is drawn may decide which other rows there are.
         let has_a_word =
@@ -115,13 +116,16 @@ impl Judge<'_> {
                 damage = self.nearest(seen, (orders, Depth::Shown), &is_shown)?;
             }
         }
-        if !damage.changes.is_empty() && self.is_due_to_skipped_ids(seen, &damage)? {
-            return Ok(self.unchecked_in(
-                "a read that shows a skipped id, or whose link has led to another entry",
-                damage,
-            ));
-        }
+        damage = self.unless_due_to_skipped_ids(seen, damage)?;
         self.if_it_repeats(scene, damage, orders)
+    }
+
+    fn unless_due_to_skipped_ids(&mut self, seen: Seen<'_>, damage: Damage) -> Asked<Damage> {
+        if damage.changes.is_empty() || !self.is_due_to_skipped_ids(seen, &damage)? {
+            return Ok(damage);
+        }
+        Ok(self
+            .unchecked_in("a read that shows a skipped id, or whose link has led to another entry", damage))
     }
 
     /// The `damage`, unless it is gone at another time or with other randomness.
