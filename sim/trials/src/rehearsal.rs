@@ -397,6 +397,23 @@ impl Rehearsal {
         (0..step).rev().filter(is_one).collect()
     }
 
+    /// The earlier steps that can be repeated without a change to what `step` works on, the latest first. Both may add to
+    /// the same table, such as a log. The login is none of them.
+    pub(crate) fn repeatable_before(&self, step: usize) -> Vec<usize> {
+        let changes = |step: usize| {
+            self.data_changes(&self.profiles[step]).filter(|(asset, _)| !self.session_keys.contains(asset))
+        };
+        let interferes = |(asset, touch): &(Asset, Touch)| {
+            changes(step).any(|own| own.0 == *asset && (own.1 != Touch::Added || *touch != Touch::Added))
+        };
+        let is_one = |earlier: &usize| {
+            self.profiles[*earlier].effect != Effect::Failed
+                && !changes(*earlier).any(interferes)
+                && !self.login_before(step).contains(earlier)
+        };
+        (0..step).rev().filter(is_one).collect()
+    }
+
     /// The steps that log the user in again, if that user has logged in before `step`.
     pub(crate) fn login_before(&self, step: usize) -> &[usize] {
         let login = self.credentials.as_ref().map_or(&[][..], |it| &it.login);

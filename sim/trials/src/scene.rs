@@ -248,6 +248,8 @@ pub struct Scene {
     pub(crate) starts_over: usize,
     /// The user begins by getting the request's tokens anew. Otherwise that follows those commands, or a new login.
     pub(crate) reloads_first: bool,
+    /// After a restart, the user also repeats the [steps that may have filled its memory](crate::Rehearsal::repeatable_before).
+    pub(crate) repeats_the_visit: bool,
     pub(crate) depth: Depth,
     /// Ids that lists show and no reply has given, each with the number of its value. The reads are sent for those too.
     pub(crate) listed: Vec<(usize, String)>,

@@ -29,15 +29,14 @@ fn are_numbers(values: [&str; 2]) -> bool {
         || one == other && !one.contains(char::is_alphabetic) && values.into_iter().all(has_digit)
 }
 
-fn differ_only_in_digits(values: [&str; 2]) -> bool {
-    let [one, other] = values.map(|it| it.replace(|it: char| it.is_ascii_digit(), ""));
-    one == other
+pub(super) fn have_the_same_statuses([one, other]: [Seen<'_>; 2]) -> bool {
+    one.answers.iter().map(|answer| answer.status).eq(other.answers.iter().map(|answer| answer.status))
 }
 
 /// With how many restarted runs the `damage` is compared. Large numbers that are drawn hardly ever agree.
-fn comparisons_for(scene: &Scene, damage: &Damage, are_small: bool) -> u64 {
+fn comparisons_for(seen: Seen<'_>, damage: &Damage, are_small: bool) -> u64 {
     let are_large = !are_small && damage.changes.iter().all(|it| it.is_only_in(are_numbers));
-    if are_large { 2 - u64::from(scene.is_a_race()) } else { MOST_RESTARTS }
+    if are_large { 1 + u64::from(seen.has_a_start) } else { MOST_RESTARTS }
 }
 
 impl Rehearsal {
@@ -66,16 +65,14 @@ impl Judge<'_> {
         let slow = slow.map(|point| Scene { point, ..usual.varied(Variation::Slow) });
         let are_small = scene.is_a_race() && damage.changes.iter().all(is_in_small_numbers);
         let may_be_drawn = has_gone_on && !self.is_beyond_chance(seen, &damage)?;
-        let mut comparisons = if may_be_drawn { comparisons_for(scene, &damage, are_small) } else { 0 };
+        let most = if may_be_drawn { comparisons_for(seen, &damage, are_small) } else { 0 };
         let restarted = (1..=MOST_RESTARTS + 1).map(|salt| usual.varied(Variation::RestartedBefore(salt)));
         // A word that is drawn may decide which other rows there are.
         let has_a_word =
             damage.changes.iter().any(|it| it.is_only_in(|values| !values.into_iter().any(has_digit)));
         let has_a_basket = !self.rehearsal().unstored_commands_before(self.setting.step).is_empty();
-        // A race has no restart, so what one changes is noise there only if it is a number, such as that of a process.
-        let may_rest_on_memory = scene.is_a_race()
-            && (has_a_basket || !damage.changes.iter().all(|it| it.is_only_in(differ_only_in_digits)));
-        let mut last_restarted = None;
+        let keeps_its_memory = scene.is_a_race() || !seen.has_a_start;
+        let (mut comparisons, mut last_restarted) = (most, None);
         for varied in slow.chain(restarted) {
             let is_slow = varied.variation == Variation::Slow;
             if damage.changes.is_empty()
@@ -88,7 +85,7 @@ impl Judge<'_> {
             let (mut one, mut other) = (self.see(&usual)?, self.see(&varied)?);
             let starts_over = !is_slow
                 && self.may_need_a_token()
-                && (may_rest_on_memory || self.lacks_its_effect([one, other])?);
+                && (keeps_its_memory || self.lacks_its_effect([one, other])?);
             if starts_over {
                 other = self.see(&Scene { reloads_first: true, ..varied })?;
             }
@@ -97,9 +94,9 @@ impl Judge<'_> {
             }
             let earlier = if is_slow { None } else { last_restarted.replace(other) };
             // A restart also takes away what was only in memory, so then only another restarted run is its equal.
-            // A small number may be a counter in memory. A basket is emptied there, and filled twice in a cookie.
+            // A basket is emptied there, and filled twice in a cookie.
             let is_a_loss = |it: &Change| is_shown(it) && !it.is_in_values();
-            let is_unlike = are_small || may_rest_on_memory || starts_over && has_a_basket;
+            let is_unlike = keeps_its_memory || starts_over && has_a_basket;
             if !is_slow && (is_unlike || self.lacks_its_effect([one, other])?)
                 || self.difference(one, other, Depth::Shown)?.iter().any(is_a_loss)
             {
@@ -107,14 +104,15 @@ impl Judge<'_> {
                 one = earlier;
             }
             comparisons -= u64::from(!is_slow);
-            if one.answers.iter().map(|it| it.status).eq(other.answers.iter().map(|it| it.status)) {
-                if are_small && !is_slow {
-                    self.learn_the_drawn_columns([one, other])?;
-                }
-                let source = if is_slow { MaskSource::Timing } else { MaskSource::Equal };
-                self.learn(Depth::Shown, source([one.0, other.0]));
-                damage = self.nearest(seen, (orders, Depth::Shown), &is_shown)?;
+            if !is_slow {
+                self.learn_the_draws([one, other], are_small)?;
+            } else if have_the_same_statuses([one, other]) {
+                self.learn(Depth::Shown, MaskSource::Timing([one.0, other.0]));
             }
+            damage = self.nearest(seen, (orders, Depth::Shown), &is_shown)?;
+        }
+        if let Some(restarted) = last_restarted.filter(|_| keeps_its_memory) {
+            damage = self.without_noise_from_memory([seen, restarted], orders, damage, (most, are_small))?;
         }
         damage = self.unless_due_to_skipped_ids(seen, damage)?;
         self.if_it_repeats(scene, damage, orders)

@@ -1,6 +1,7 @@
 //! Values that racing requests may have drawn. Each request then gets another value than in a serial order, which is no
 //! damage. Only restarts show that, and they are dear, so the totals of lost updates are recognised without them.
 
+use super::chance::have_the_same_statuses;
 use super::references::MaskSource;
 use super::{Asked, Damage, Judge, Seen, is_stored};
 use crate::scene::{Depth, Request, Scene, Variation};
@@ -46,9 +47,20 @@ impl Judge<'_> {
         Ok(changes)
     }
 
+    /// Masks what two runs disagree on, of which at least one follows a restart.
+    pub(super) fn learn_the_draws(&mut self, runs: [Seen<'_>; 2], are_small: bool) -> Asked<()> {
+        if have_the_same_statuses(runs) {
+            if are_small {
+                self.learn_the_drawn_columns(runs)?;
+            }
+            self.learn(Depth::Shown, MaskSource::Equal(runs.map(|run| run.0)));
+        }
+        Ok(())
+    }
+
     /// Masks the columns of small numbers in which two restarted runs differ. It masks them wholly, since such a number
     /// may be drawn as zero, or as what it was before.
-    pub(super) fn learn_the_drawn_columns(&mut self, [one, other]: [Seen<'_>; 2]) -> Asked<()> {
+    fn learn_the_drawn_columns(&mut self, [one, other]: [Seen<'_>; 2]) -> Asked<()> {
         for drawn in self.difference(one, other, Depth::Shown)? {
             let is_small = |column: &&String| {
                 [&drawn.got, &drawn.wanted]

@@ -34,8 +34,17 @@ impl<L: Lab> Player<'_, L> {
             self.log_in(&mut walk).await;
         }
         if scene.reloads_first {
-            self.start_over(&self.rehearsal.unstored_commands_before(self.step), &mut walk, scene.depth)
-                .await;
+            // One request more sets a count of requests apart from a basket, which the user only fills again.
+            if let Some(read) =
+                self.rehearsal.reads().find(|read| !self.rehearsal.profiles[*read].may_write())
+            {
+                self.lab.send(&self.request(read), &mut walk.clone()).await;
+            }
+            let (steps, depth) = match scene.repeats_the_visit {
+                true => (self.rehearsal.repeatable_before(self.step), Depth::Stored),
+                false => (self.rehearsal.unstored_commands_before(self.step), scene.depth),
+            };
+            self.start_over(&steps, &mut walk, depth).await;
         }
         if is_logged_out || scene.reloads_first {
             self.reload_forms(self.step, &mut walk).await;

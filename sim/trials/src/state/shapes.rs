@@ -13,8 +13,9 @@ const NEAR_DAYS: Range<f64> = -800.0..800.0;
 /// border that whole hours from the present stay clear of.
 const ROUNDING_S: f64 = 1800.0;
 const EARLY_S: f64 = 300.0;
-/// A time so close to the beginning of a step is worth no experiment.
-const PRESENT_S: f64 = 60.0;
+/// From the beginning of a step, the times that may be readings of the clock during its scene, which may be cut to their
+/// minute. They are worth no experiment.
+const PRESENT_S: Range<f64> = -60.0..20.0;
 const LONGEST_DATE: usize = 40;
 /// The digits of a count, or of a date.
 const LONGEST_COUNT: usize = 8;
@@ -34,7 +35,7 @@ pub(super) fn shape_of(value: &str, now_s: f64, sent: &str) -> Option<Shape> {
         return None;
     }
     match as_a_time(text, now_s) {
-        Some(seconds) => ((seconds - now_s).abs() > PRESENT_S).then_some(Shape::Time),
+        Some(seconds) => (!PRESENT_S.contains(&(seconds - now_s))).then_some(Shape::Time),
         None if has_time_of_day(text) || ends_with_the_present(text, now_s) => Some(Shape::Time),
         None => Some(Shape::Token),
     }

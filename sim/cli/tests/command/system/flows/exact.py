@@ -2,6 +2,7 @@
 
 import base64
 import contextlib
+import itertools
 import json
 import os
 import random
@@ -21,6 +22,7 @@ RENTAL = Path("/data/rental")
 LOCK = threading.Lock()
 QUARTER_S = 900
 TOKEN = secrets.token_hex(8)
+requests = itertools.count(1000)
 memory = {"votes": 40, "worker": "ann"}
 SCHEMA = """
 CREATE TABLE IF NOT EXISTS cell (name PRIMARY KEY, value);
@@ -42,12 +44,18 @@ UPDATES = {
     "graced": lambda old: max(old or 0, int(time.time()) + 300) + 600,
     "capped": lambda old: min(max(old or 0, time.time()) + 600, time.time() + 1500),
     "rented": lambda old: (max(datetime.fromisoformat(old or "2000-01-01"), datetime.now()) + RENT).isoformat(" "),
+    "moment": lambda old: max(old or 0, int(time.time())) + 45,
+    "bill": lambda old: (old or 50_000) + (1650 if "trolley" in memory else 5),
     # These are noise, whoever writes last.
     "lease": lambda _: time.time() + 600 + secrets.randbelow(900),
     "idle": lambda _: time.time() + 900,
     "expiry": lambda _: int(time.time()) // 60 * 60 + 86_400,
     "etag": lambda _: f"{random.getrandbits(128):032x}",
     "card": lambda _: str(random.randrange(10**15, 10**16)),
+    "word": lambda _: "".join(random.choices("abcdefgh", k=5)) if "trolley" in memory else "none",
+    "number": lambda _: threading.current_thread().number,
+    "letters": lambda _: "".join(chr(ord("a") + int(digit)) for digit in str(threading.current_thread().number)),
+    "thread": lambda _: threading.get_native_id() + 10_000,
 }
 
 
@@ -141,6 +149,9 @@ def post(db, name, argument, basket):
     elif name == "lock":
         drawn = random.randrange(100_000, 999_999) if "trolley" in memory else 0
         db.execute("UPDATE cell SET value = ? WHERE name = 'pin'", [drawn])
+    elif name == "checkout":
+        add(db, "signature", 1650 if "trolley" in memory else 1000)
+        memory.pop("trolley", None)
     elif name == "wheel":
         put(db, "list", (value_of(db, "list") or "bread") + ", " + memory.get("trolley", "nothing"))
     elif name == "pin":
@@ -257,6 +268,9 @@ def get(db, name, argument):
     elif name == "promo":
         memory["promo"] = "seen"
         return {"title": "Lockers"}
+    elif name == "product":
+        memory["trolley"] = "milk"
+        return {"title": "Milk"}
     elif name == "form":
         return {"token": TOKEN}
     elif name == "hashed":
@@ -278,6 +292,10 @@ def inbox(db, cookie):
 
 
 class Handler(BaseHTTPRequestHandler):
+    def setup(self):
+        super().setup()
+        threading.current_thread().number = next(requests)
+
     def answer(self, status, body, header=""):
         data = body if isinstance(body, bytes) else json.dumps(body).encode()
         self.wfile.write(f"HTTP/1.0 {status} X\r\n{header}content-length: {len(data)}\r\n\r\n".encode() + data)

@@ -40,7 +40,7 @@ fn assert_only_the_bug_fails(technique: &str, steps: &[&str], words: &str) {
 
 #[test]
 fn a_lost_update_fails_although_its_value_looks_like_a_time_or_a_token() {
-    for name in ["cents", "wei", "parked", "cart", "meter", "graced", "capped", "rented"] {
+    for name in ["cents", "wei", "parked", "cart", "meter", "graced", "capped", "rented", "moment"] {
         let steps = [format!("POST /update/{name}"), format!("GET /cell/{name}")];
         assert_only_the_bug_fails("races", &steps.each_ref().map(String::as_str), "cell.value");
     }
@@ -202,6 +202,26 @@ fn a_drawn_number_is_noise_although_its_step_stores_less_or_draws_none_after_a_r
     for [first, second] in [["GET /promo", "POST /pin"], ["POST /trolley", "POST /lock"]] {
         let (sandbox, file) = application("races", "broken", &[first, second, "GET /cell/pin"]);
         sandbox.test(&file, 8, 0);
+    }
+}
+
+#[test]
+fn an_amount_that_rests_on_a_basket_in_memory_is_data_however_the_basket_was_filled() {
+    for basket in ["GET /product", "POST /trolley/logged"] {
+        for [step, read] in [["POST /update/bill", "GET /cell/bill"], ["POST /checkout", "GET /signatures"]] {
+            let (sandbox, file) = application("races", "broken", &[basket, step, read]);
+            assert!(sandbox.test(&file, 6, 1).contains("1650"), "{basket}, {step}");
+        }
+    }
+}
+
+#[test]
+fn what_a_process_counts_in_its_memory_is_noise_and_so_is_a_word_that_it_draws_only_for_a_basket() {
+    for name in ["number", "letters", "thread", "word"] {
+        let (step, read) = (format!("POST /update/{name}"), format!("GET /cell/{name}"));
+        let (sandbox, file) = application("races", "broken", &["GET /product", &step, &read]);
+        sandbox.test(&file, 4, 0);
+        assert!(sandbox.read("out/report.json").contains("api: cell value"), "{name}");
     }
 }
 
