@@ -398,13 +398,16 @@ impl Rehearsal {
     }
 
     /// The earlier steps that can be repeated without a change to what `step` works on, the latest first. Both may add to
-    /// the same table, such as a log. The login is none of them.
+    /// the same table, such as a log, or update different columns of it. The login is none of them.
     pub(crate) fn repeatable_before(&self, step: usize) -> Vec<usize> {
         let changes = |step: usize| {
             self.data_changes(&self.profiles[step]).filter(|(asset, _)| !self.session_keys.contains(asset))
         };
         let interferes = |(asset, touch): &(Asset, Touch)| {
-            changes(step).any(|own| own.0 == *asset && (own.1 != Touch::Added || *touch != Touch::Added))
+            changes(step).filter(|own| own.0 == *asset).any(|own| match (&own.1, touch) {
+                (Touch::Updated(own), Touch::Updated(other)) => own == other,
+                touches => touches != (&Touch::Added, &Touch::Added),
+            })
         };
         let is_one = |earlier: &usize| {
             self.profiles[*earlier].effect != Effect::Failed

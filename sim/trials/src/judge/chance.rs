@@ -52,12 +52,13 @@ impl Judge<'_> {
     pub(super) fn without_chance(&mut self, alarm: &Alarm, orders: &[Order]) -> Asked<Damage> {
         let (scene, seen) = (&alarm.scene, self.see(&alarm.scene)?);
         let mut damage = self.without_noise_of_reads(seen, orders, &alarm.damage)?;
-        let usual = Scene::reference(&damage.order, Depth::Shown);
         // If nothing has happened since the fault, nothing was timed or drawn.
         let has_gone_on = alarm.flaw != Flaw::NotOnce(NEVER_FINISHED);
-        let may_be_overtaken = self.setting.waits_for_jobs
-            && (self.rehearsal().has_hit_the_request(&seen)
-                || seen.events.iter().any(|it| it.act == Act::Callback));
+        let keeps_its_memory = scene.is_a_race() || !seen.has_a_start;
+        if has_gone_on && keeps_its_memory && damage.changes.iter().any(Change::is_in_values) {
+            damage = self.without_counts_of_requests(seen, orders, damage)?;
+        }
+        let usual = Scene::reference(&damage.order, Depth::Shown);
         // How long a step has taken may be stored or shown.
         let has_numbers = has_gone_on
             && damage.changes.iter().any(|it| it.is_only_in(|values| values.into_iter().any(has_digit)));
@@ -71,7 +72,6 @@ impl Judge<'_> {
         let has_a_word =
             damage.changes.iter().any(|it| it.is_only_in(|values| !values.into_iter().any(has_digit)));
         let has_a_basket = !self.rehearsal().unstored_commands_before(self.setting.step).is_empty();
-        let keeps_its_memory = scene.is_a_race() || !seen.has_a_start;
         let (mut comparisons, mut last_restarted) = (most, None);
         for varied in slow.chain(restarted) {
             let is_slow = varied.variation == Variation::Slow;
@@ -89,7 +89,7 @@ impl Judge<'_> {
             if starts_over {
                 other = self.see(&Scene { reloads_first: true, ..varied })?;
             }
-            if is_slow && may_be_overtaken && self.has_the_same_damage(other, one, &damage)? {
+            if is_slow && self.may_be_overtaken(seen) && self.has_the_same_damage(other, one, &damage)? {
                 continue;
             }
             let earlier = if is_slow { None } else { last_restarted.replace(other) };
@@ -112,7 +112,7 @@ impl Judge<'_> {
             damage = self.nearest(seen, (orders, Depth::Shown), &is_shown)?;
         }
         if let Some(restarted) = last_restarted.filter(|_| keeps_its_memory) {
-            damage = self.without_noise_from_memory([seen, restarted], orders, damage, (most, are_small))?;
+            damage = self.without_draws_for_a_basket([seen, restarted], orders, damage, (most, are_small))?;
         }
         damage = self.unless_due_to_skipped_ids(seen, damage)?;
         self.if_it_repeats(scene, damage, orders)
@@ -140,6 +140,13 @@ impl Judge<'_> {
             self.memory.judged.clear();
         }
         Ok(damage)
+    }
+
+    /// Whether a job or a callback may come first if the request is slowed down.
+    fn may_be_overtaken(&self, seen: Seen<'_>) -> bool {
+        self.setting.waits_for_jobs
+            && (self.rehearsal().has_hit_the_request(&seen)
+                || seen.events.iter().any(|it| it.act == Act::Callback))
     }
 
     /// Whether the step may depend on what an earlier one has left in memory: a session, or the token of a form.

@@ -16,7 +16,7 @@
 //! | `acceptances` | two racing requests that both succeed, where only one should |
 //! | `fresh`, `batches` | a second request with values of its own, and a request that is several |
 //! | `retry`, `repair`, `chance` | whether a retry or time repairs the damage, and whether it is only noise |
-//! | `restarts` | whether a value that rests on the application's memory is data or noise |
+//! | `process` | whether a value that rests on the application's memory is data or noise |
 //! | `workers` | whether the worker processes that have served a race do the same without one |
 //! | `jobs` | whether an acknowledged step is done once, whatever has happened to its jobs |
 //! | `start` | whether replicas that start at once leave what they do in turn |
@@ -39,10 +39,10 @@ mod leftovers;
 mod leniency;
 mod listings;
 mod lookalikes;
+mod process;
 mod references;
 mod repair;
 mod replies;
-mod restarts;
 mod retry;
 mod service;
 mod start;

@@ -47,7 +47,7 @@ pub(super) enum MaskSource {
     Counting([usize; 2]),
     /// A run whose reads were repeated.
     Rereading(usize),
-    /// A column of small random numbers, or of values that a process counts in its memory.
+    /// A column of small random numbers.
     Drawn(Location, String),
     /// A column that only tells how a job has gone.
     Retried(Location, String),

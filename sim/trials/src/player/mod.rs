@@ -228,7 +228,12 @@ impl<'a, L: Lab> Player<'a, L> {
                 lab.reseed(salt);
                 lab.start_afresh();
                 self.restart(false).await?;
+                // Each start takes further ids of processes and threads, which two runs would otherwise share.
+                if scene.repeats_the_visit && salt % 2 == 0 {
+                    self.restart(false).await?;
+                }
             }
+            Variation::AfterReads(count) => self.read_first(scene, count).await,
             Variation::ADayLater => {
                 leap(lab, A_DAY);
                 self.settle(Depth::Shown).await;
@@ -343,22 +348,18 @@ impl<'a, L: Lab> Player<'a, L> {
                 return Ok(all);
             }
             (_, requests) => {
-                let (mut walk, mut second) = (walk.clone(), self.second.clone().unwrap_or_default());
+                let mut second = self.second.clone().unwrap_or_default();
                 for request in requests {
                     if !all.is_empty() {
                         self.settle(Depth::Stored).await;
                     }
                     if request.follows_a_restart {
                         self.restart(false).await?;
-                        if scene.repeats_the_visit {
-                            let own = if request.is_second { &mut second } else { &mut walk };
-                            *own = self.sender_of(request).logged_in_again(scene).await;
-                        }
                     } else if request.follows_a_reconnection {
-                        self.reconnect(scene.depth, &walk).await;
+                        self.reconnect(scene.depth, walk).await;
                     }
                     let sent =
-                        self.submit(request, if request.is_second { &second } else { &walk }.clone()).await;
+                        self.submit(request, if request.is_second { &second } else { walk }.clone()).await;
                     // That user may have several steps to take, each with the values of the last.
                     if request.is_second && request.step != self.step {
                         second.clone_from(&sent.1);

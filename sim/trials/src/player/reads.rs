@@ -57,6 +57,21 @@ fn add(state: &mut State, read: Table, reply: &Reply) {
 }
 
 impl<L: Lab> Player<'_, L> {
+    /// Sends a read `count` times. A later one that writes nothing is the least likely to change what the scene works on.
+    pub(super) async fn read_first(&self, scene: &Scene, count: usize) {
+        let can_be_sent = |read: &usize| {
+            self.walk.values_for(&self.lab.steps()[*read]).is_some()
+                && scene.requests.iter().all(|request| request.step != *read)
+        };
+        let risk = |read: &usize| (self.rehearsal.profiles[*read].may_write(), *read < self.step);
+        let Some(read) = self.rehearsal.reads().filter(can_be_sent).min_by_key(risk) else { return };
+        for _ in 0..count {
+            self.lab
+                .send(&Request { is_unhurried: true, ..self.request(read) }, &mut self.walk.clone())
+                .await;
+        }
+    }
+
     /// Whether the application no longer knows the user, as far as a read can tell.
     pub(super) async fn is_probe_refused(&self, walk: &Walk) -> bool {
         let Some(known) =

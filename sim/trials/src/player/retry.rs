@@ -34,12 +34,6 @@ impl<L: Lab> Player<'_, L> {
             self.log_in(&mut walk).await;
         }
         if scene.reloads_first {
-            // One request more sets a count of requests apart from a basket, which the user only fills again.
-            if let Some(read) =
-                self.rehearsal.reads().find(|read| !self.rehearsal.profiles[*read].may_write())
-            {
-                self.lab.send(&self.request(read), &mut walk.clone()).await;
-            }
             let (steps, depth) = match scene.repeats_the_visit {
                 true => (self.rehearsal.repeatable_before(self.step), Depth::Stored),
                 false => (self.rehearsal.unstored_commands_before(self.step), scene.depth),

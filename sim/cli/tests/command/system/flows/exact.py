@@ -31,7 +31,7 @@ CREATE TABLE IF NOT EXISTS part (item, name);
 CREATE TABLE IF NOT EXISTS access (path);
 CREATE TABLE IF NOT EXISTS document AS SELECT 0 is_archived, 1 revision;
 INSERT OR IGNORE INTO cell VALUES ('votes', 40), ('gift', 1), ('seats', 1), ('next', 7), ('pin', 482913);
-INSERT OR IGNORE INTO cell VALUES ('place of ann', 1), ('place of bob', 2), ('place of cleo', 3);
+INSERT OR IGNORE INTO cell VALUES ('place of ann', 1), ('place of bob', 2), ('place of cleo', 3), ('bill', 50000);
 """
 UPDATES = {
     "votes": lambda old: old + 1,
@@ -45,7 +45,7 @@ UPDATES = {
     "capped": lambda old: min(max(old or 0, time.time()) + 600, time.time() + 1500),
     "rented": lambda old: (max(datetime.fromisoformat(old or "2000-01-01"), datetime.now()) + RENT).isoformat(" "),
     "moment": lambda old: max(old or 0, int(time.time())) + 45,
-    "bill": lambda old: (old or 50_000) + (1650 if "trolley" in memory else 5),
+    "bill": lambda old: old + (1650 if "trolley" in memory else 5),
     # These are noise, whoever writes last.
     "lease": lambda _: time.time() + 600 + secrets.randbelow(900),
     "idle": lambda _: time.time() + 900,
@@ -149,6 +149,9 @@ def post(db, name, argument, basket):
     elif name == "lock":
         drawn = random.randrange(100_000, 999_999) if "trolley" in memory else 0
         db.execute("UPDATE cell SET value = ? WHERE name = 'pin'", [drawn])
+    elif name == "settle" and not has(db, "settled"):
+        db.execute("UPDATE cell SET value = value + ? WHERE name = 'bill'", [330 * len(basket)])
+        db.execute("INSERT OR IGNORE INTO item VALUES (1, 'settled', 0)")
     elif name == "checkout":
         add(db, "signature", 1650 if "trolley" in memory else 1000)
         memory.pop("trolley", None)

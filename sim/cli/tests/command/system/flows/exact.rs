@@ -216,6 +216,13 @@ fn an_amount_that_rests_on_a_basket_in_memory_is_data_however_the_basket_was_fil
 }
 
 #[test]
+fn a_payment_that_works_once_must_not_charge_twice_for_a_basket_in_a_cookie() {
+    let steps = ["POST /basket", "POST /settle", "GET /cell/bill"];
+    let (sandbox, file) = application("races", "broken", &steps);
+    assert!(sandbox.test(&file, 6, 1).contains("cell.value"));
+}
+
+#[test]
 fn what_a_process_counts_in_its_memory_is_noise_and_so_is_a_word_that_it_draws_only_for_a_basket() {
     for name in ["number", "letters", "thread", "word"] {
         let (step, read) = (format!("POST /update/{name}"), format!("GET /cell/{name}"));
