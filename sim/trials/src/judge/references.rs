@@ -303,14 +303,7 @@ impl<'a> Judge<'a> {
             !damage.changes.is_empty() && (depth > Depth::Stored || !self.is_beyond_masks(&damage));
         if let Some((order, _)) = numbered.filter(|_| may_help).cloned() {
             for request in &order {
-                // A rival with values of its own takes effect where a repetition would not.
-                let is_a_variant = |other: &&Request| {
-                    other.step == request.step && other.replacements != request.replacements
-                };
-                let second = match order.iter().find(is_a_variant) {
-                    Some(variant) => variant.clone(),
-                    None => self.fresh(request)?.unwrap_or_else(|| request.clone()),
-                };
+                let second = self.another_like(request, &order)?;
                 let (once, twice) = (
                     self.reference(std::slice::from_ref(request), depth)?,
                     self.reference(&[request.clone(), second], depth)?,
@@ -320,5 +313,17 @@ impl<'a> Judge<'a> {
             damage = self.nearest(got, allowed, counts)?;
         }
         Ok(damage)
+    }
+
+    /// The request that is likeliest to take effect after `request`, where a repetition would not. One in the `order` with
+    /// values of its own does. That of the second user differs in its login, and may have the same idempotency key.
+    fn another_like(&self, request: &Request, order: &[Request]) -> Asked<Request> {
+        let variant = order
+            .iter()
+            .find(|other| other.step == request.step && other.replacements != request.replacements);
+        Ok(match variant {
+            Some(variant) if variant.is_second == request.is_second => variant.clone(),
+            _ => self.fresh(request)?.unwrap_or_else(|| variant.unwrap_or(request).clone()),
+        })
     }
 }
