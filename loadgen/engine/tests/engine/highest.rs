@@ -38,8 +38,9 @@ impl User for Backlog {
     }
 }
 
-/// The rate and the successes of the first three steps. The first has ten arrivals, and the second has twenty.
-fn search(backlog: Range<u64>) -> Vec<(f64, u64)> {
+/// The rate and the successes of the first three steps, and whether the report says that the target has not recovered.
+/// The first step has ten arrivals, and the second has twenty.
+fn search(backlog: Range<u64>) -> (Vec<(f64, u64)>, bool) {
     let mut options = Options::default();
     options.workload = Workload::Driver(Arc::new(Backlog(backlog)));
     options.rps = 100.0;
@@ -52,16 +53,17 @@ fn search(backlog: Range<u64>) -> Vec<(f64, u64)> {
     options.request_timeout_seconds = 0.2;
     options.users = Some(20);
     options.allow_late = true;
-    let report = seedstorm_load::run(&options, &Silent).expect("the load runs");
-    report.steps.iter().take(3).map(|step| (step.target_rps, step.ok)).collect()
+    let results = seedstorm_load::run_by_request(&options, &Silent).expect("the load runs");
+    let steps = results.load.steps.iter().take(3).map(|step| (step.target_rps, step.ok)).collect();
+    (steps, results.breakdowns.iter().any(|breakdown| breakdown.unrecovered.is_some()))
 }
 
 #[test]
 fn a_step_does_not_pay_for_the_backlog_of_the_one_before() {
-    assert_eq!(search(10..60), [(100.0, 10), (200.0, 0), (200.0, 20)]);
+    assert_eq!(search(10..60), (vec![(100.0, 10), (200.0, 0), (200.0, 20)], false));
 }
 
 #[test]
-fn the_search_ends_although_the_target_never_recovers() {
-    assert_eq!(search(10..u64::MAX), [(100.0, 10), (200.0, 0), (200.0, 0)]);
+fn the_search_ends_and_says_so_if_the_target_never_recovers() {
+    assert_eq!(search(10..u64::MAX), (vec![(100.0, 10), (200.0, 0), (200.0, 0)], true));
 }

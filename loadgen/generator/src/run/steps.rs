@@ -96,7 +96,11 @@ impl<'a> Load<'a> {
             let schedule = self.plan.schedule(rate);
             let shown = if self.plan.options.concurrency.is_some() { 0.0 } else { rate };
             let length = if self.plan.ends_by_count() { Duration::ZERO } else { schedule.length() };
-            self.let_the_target_recover(&results.load.steps, &mut number, climb.steps() + 1)?;
+            let unrecovered =
+                self.let_the_target_recover(&results.load.steps, &mut number, climb.steps() + 1)?;
+            if let Some(overload) = results.breakdowns.last_mut() {
+                overload.unrecovered = unrecovered;
+            }
             self.progress.step_started(results.load.steps.len(), climb.steps() + 1, shown, length);
             if let Some((step, breakdown)) = self.step(number, shown, &schedule)? {
                 number += 1;
@@ -124,35 +128,38 @@ impl<'a> Load<'a> {
 
     /// The next step of a search must not pay for the requests that the last has given up on: the target may work on
     /// them for many times the timeout. So the lowest sustained rate comes again, until none of its requests times out.
-    /// Those steps have their `number`, but no place in the report.
+    /// Those steps have their `number`, but no place in the report. Gives a note if the target does not recover.
     fn let_the_target_recover(
         &mut self,
         steps: &[LoadStep],
         number: &mut usize,
         planned: usize,
-    ) -> Result<(), LoadError> {
+    ) -> Result<Option<String>, LoadError> {
         // By its class and not by its latency, since a driver has a timeout of its own.
         let timeout = Failure::Timeout.to_string();
         let has_timed_out =
             |step: &LoadStep| !step.carried && step.errors.iter().any(|it| it.class == timeout);
         if !self.plan.options.knee || !steps.last().is_some_and(has_timed_out) {
-            return Ok(());
+            return Ok(None);
         }
         self.watch_until(Instant::now() + self.plan.request_timeout)?;
         let sustained = steps.iter().filter(|step| step.carried).map(|step| step.target_rps);
-        let Some(rate) = sustained.min_by(f64::total_cmp) else { return Ok(()) };
+        let Some(rate) = sustained.min_by(f64::total_cmp) else { return Ok(None) };
         let schedule = self.plan.schedule(rate);
         for _ in 0..RECOVERY_STEPS_MAX {
             self.progress.step_started(steps.len(), planned, rate, schedule.length());
             let step = self.step(*number, rate, &schedule)?;
             *number += 1;
             if self.is_cancelled() || !step.is_some_and(|(step, _)| has_timed_out(&step)) {
-                return Ok(());
+                return Ok(None);
             }
         }
-        let reason = format!("requests still time out at {rate}/s, which was sustained before the overload");
-        self.progress.note(&format!("{reason}, so the knee may be too low"));
-        Ok(())
+        let note = format!(
+            "After an overload, requests still timed out at {rate}/s, which had been sustained before. The knee may be \
+             too low."
+        );
+        self.progress.note(&note);
+        Ok(Some(note))
     }
 
     /// Drives one schedule. `None` when the run was cancelled before anything counted.

@@ -10,7 +10,7 @@ use super::chart::{line, num};
 use super::over_time::micros_tick;
 use super::parts::{figure, table};
 use crate::format::{percent, rate};
-use crate::model::{LoadReport, LoadStep};
+use crate::model::{LoadReport, LoadStep, StepBreakdown};
 use crate::totals::{highest_carried, is_valid, percentiles};
 use maud::{Markup, html};
 
@@ -19,7 +19,7 @@ const UPPER: Frame = Frame { bottom: 138.0, ..Frame::HALF };
 /// Good answers below.
 const LOWER: Frame = Frame { top: 212.0, ..Frame::HALF };
 
-pub(super) fn panel(load: &LoadReport) -> Markup {
+pub(super) fn panel(load: &LoadReport, breakdowns: &[StepBreakdown]) -> Markup {
     let mut steps: Vec<&LoadStep> = load.steps.iter().filter(|step| step.target_rps > 0.0).collect();
     // One rate has no knee.
     if steps.iter().all(|step| step.target_rps == steps[0].target_rps) {
@@ -51,6 +51,7 @@ pub(super) fn panel(load: &LoadReport) -> Markup {
     let drawn = html! {
         (svg(UPPER, title, drawing))
         @if !load.knees.is_empty() { (rules(load)) }
+        @if let Some(note) = breakdowns.iter().find_map(|breakdown| breakdown.unrecovered.as_ref()) { p { (note) } }
     };
     figure("Knee", remark, key, drawn)
 }

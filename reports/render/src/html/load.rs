@@ -40,7 +40,7 @@ pub(super) fn section(
             div.pair.charts {
                 (charts_over_time(load))
                 (percentiles::panel(load))
-                (knee::panel(load))
+                (knee::panel(load, breakdowns))
             }
             (super::usage::panels(load, breakdowns))
             @if !load.judged.names().is_empty() { (super::judges::panel(&[("Under load", &load.judged)])) }

@@ -61,6 +61,10 @@ pub struct StepBreakdown {
     #[doc(hidden)]
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub refusals: Vec<String>,
+    /// A sentence, if the target had not recovered from this step's overload when the search went on.
+    #[doc(hidden)]
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub unrecovered: Option<String>,
     /// With `--traceparent`, the slowest first.
     #[doc(hidden)]
     #[serde(skip_serializing_if = "Vec::is_empty")]

@@ -41,6 +41,9 @@ pub(super) fn lines(load: &LoadReport, breakdowns: &[StepBreakdown], paint: Pain
     for knee in &load.knees {
         lines.push(clip(&format!("  knee by {:<16}{}", knee.rule.name(), knee.text()), WIDTH));
     }
+    if let Some(note) = breakdowns.iter().find_map(|breakdown| breakdown.unrecovered.as_ref()) {
+        lines.extend(super::wrap(note, WIDTH - 2, usize::MAX).into_iter().map(|line| format!("  {line}")));
+    }
     lines.extend(decisive(load, breakdowns).and_then(|view| transfer_line(load, &view)));
     lines.extend(bottleneck_lines(load, breakdowns, paint));
     let by_request = decisive(load, breakdowns)
