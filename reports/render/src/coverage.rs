@@ -49,6 +49,7 @@ impl Grid {
         };
         let steps = match self.tried_steps() as u64 {
             1 if steps == 1 => "the one step that writes".to_owned(),
+            2 if steps == 2 => "both steps that write".to_owned(),
             tried if tried == steps => format!("all {steps} steps that write"),
             tried => format!("{tried} of {steps} steps that write"),
         };
@@ -73,9 +74,8 @@ impl Grid {
     /// `3 failed, 11 passed`.
     pub(crate) fn tally<'a>(cells: impl Iterator<Item = &'a Cell>) -> String {
         let mut counts = BTreeMap::<_, u64>::new();
-        cells.for_each(|it| *counts.entry(it.outcome).or_default() += 1);
-        Vec::from_iter(counts.iter().rev().map(|(outcome, it)| format!("{it} {}", outcome.words())))
-            .join(", ")
+        cells.for_each(|it| *counts.entry((it.outcome, it.words())).or_default() += 1);
+        Vec::from_iter(counts.iter().rev().map(|((_, words), count)| format!("{count} {words}"))).join(", ")
     }
 
     /// The other kinds, each with the reason that most steps have.

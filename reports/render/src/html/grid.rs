@@ -9,6 +9,9 @@ use crate::record::{Cell, Cost, Grid, Outcome, StepCost};
 use maud::{Markup, html};
 use std::collections::{BTreeMap, BTreeSet};
 
+/// With more kinds of trials than this, a cell has room only for its sign.
+const MOST_WORDED_COLUMNS: usize = 6;
+
 pub(super) fn section(simulation: &SimulationReport) -> Markup {
     let (grid, linked) = (simulation.record().grid, linked(simulation));
     let columns = grid.columns();
@@ -28,15 +31,16 @@ pub(super) fn section(simulation: &SimulationReport) -> Markup {
                 p.lead { (capital(&grid.short().0)) ". The verdict says nothing about what was not reached or not possible." }
                 div.panel {
                     @if !columns.is_empty() {
-                        div.scroll { table.covered {
-                            thead { tr { th scope="col" { "Step" } @for kind in &columns { th scope="col" { (capital(kind)) } } } }
+                        div.scroll { table.covered.signs[columns.len() > MOST_WORDED_COLUMNS] {
+                            thead { tr { th scope="col" { "Step" } @for kind in &columns { th scope="col" { span { (capital(kind)) } } } } }
                             tbody { @for step in &grid.steps { tr {
                                 th.text scope="row" { (step) }
                                 @for kind in &columns {
-                                    td { (cell(&Vec::from_iter(grid.of_kind(kind).filter(|it| it.step == *step)), &number, &linked)) }
+                                    td data-label=(capital(kind)) { (cell(&Vec::from_iter(grid.of_kind(kind).filter(|it| it.step == *step)), &number, &linked)) }
                                 }
                             } } }
                         } }
+                        @if columns.len() > MOST_WORDED_COLUMNS { (legend()) }
                     }
                     ol.reasons { @for (why, kinds) in &reasons {
                         li { (capital(&quoted(kinds.iter().copied(), 9).replace('`', ""))) ": " (prose(why)) "." }
@@ -46,6 +50,15 @@ pub(super) fn section(simulation: &SimulationReport) -> Markup {
                 }
             }
             (costs(&grid))
+        }
+    }
+}
+
+fn legend() -> Markup {
+    html! {
+        p.remark.sign-legend {
+            (badge(Tone::Good, "all passed")) (badge(Tone::Bad, "failed")) (badge(Tone::Warn, "not reached, or unconfirmed"))
+            (badge(Tone::Quiet, "anything else")) "Point at a sign for its details."
         }
     }
 }
@@ -78,13 +91,20 @@ fn impossible(grid: &Grid) -> Markup {
     }
 }
 
+/// Whether a trial has passed at some of its injection points, and has not tried the others.
+fn is_partial(cell: &Cell) -> bool {
+    cell.outcome == Outcome::Passed && cell.aims[0] < cell.aims[1]
+}
+
 /// The trials of one step and kind. The worst outcome stands for all, and a race has one for each rival.
 fn cell(cells: &[&Cell], number: &dyn Fn(&str) -> Option<usize>, linked: &[u64]) -> Markup {
     let possible = Vec::from_iter(cells.iter().filter(|it| it.outcome != Outcome::NotPossible));
-    // One rival that has passed must not hide another that is deferred.
+    // One rival that has passed must not hide another of which less is known.
     let rank = |cell: &&&Cell| match cell.outcome {
-        Outcome::Deferred => (Outcome::Passed, true),
-        outcome => (outcome, false),
+        Outcome::NotReached if !cell.has_passed_in_the_baseline => (Outcome::Passed, 3),
+        Outcome::NotReached | Outcome::Deferred => (Outcome::Passed, 2),
+        Outcome::Passed if is_partial(cell) => (Outcome::Passed, 1),
+        outcome => (outcome, 0),
     };
     let worst = possible.iter().copied().max_by_key(rank).or(cells.first());
     let Some(worst) = worst else { return html! {} };
@@ -92,16 +112,18 @@ fn cell(cells: &[&Cell], number: &dyn Fn(&str) -> Option<usize>, linked: &[u64])
         let rival = it.rival.as_ref().map(|it| format!("with {it}: ")).unwrap_or_default();
         let aims =
             if it.aims[1] > 0 { format!(", {} of {} points", it.aims[0], it.aims[1]) } else { String::new() };
-        format!("{rival}{}{aims}{}{}", it.outcome.words(), if it.why.is_empty() { "" } else { ": " }, it.why)
+        format!("{rival}{}{aims}{}{}", it.words(), if it.why.is_empty() { "" } else { ": " }, it.why)
     };
     let hint = Vec::from_iter(cells.iter().map(line)).join("\n");
     let tone = match worst.outcome {
         Outcome::Failed => Tone::Bad,
+        Outcome::NotReached if worst.has_passed_in_the_baseline => Tone::Quiet,
+        Outcome::Passed if is_partial(worst) => Tone::Quiet,
         Outcome::Unconfirmed | Outcome::NotReached => Tone::Warn,
         Outcome::Passed | Outcome::PassedEarlier => Tone::Good,
         Outcome::SetAside | Outcome::Deferred | Outcome::NotPossible => Tone::Quiet,
     };
-    let mark = badge(tone, worst.outcome.words());
+    let mark = badge(tone, if is_partial(worst) { "passed in part" } else { worst.words() });
     let seed = worst.seeds.iter().find(|it| linked.contains(it));
     html! {
         div title=(hint) {
@@ -111,6 +133,30 @@ fn cell(cells: &[&Cell], number: &dyn Fn(&str) -> Option<usize>, linked: &[u64])
             }
             @if let Some(number) = number(&worst.why) { sup { (number) } }
             @if possible.len() > 1 { div.remark { (Grid::tally(possible.iter().copied().copied())) } }
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_cell_is_green_only_if_all_of_it_has_passed() {
+        let passed = Cell { outcome: Outcome::Passed, aims: [3, 3], ..Cell::default() };
+        let beside_it = |other: Cell| cell(&[&passed, &other], &|_| None, &[]).into_string();
+        assert!(beside_it(passed.clone()).contains("badge good"));
+        for (other, words) in [
+            (Cell::default(), "1 passed, 1 not reached"),
+            (
+                Cell { has_passed_in_the_baseline: true, ..Cell::default() },
+                "1 passed, 1 passed in the baseline",
+            ),
+            (Cell { outcome: Outcome::Deferred, ..Cell::default() }, "deferred"),
+            (Cell { aims: [1, 3], ..passed.clone() }, "passed in part"),
+        ] {
+            let markup = beside_it(other);
+            assert!(markup.contains(words) && !markup.contains("good"), "{markup}");
         }
     }
 }

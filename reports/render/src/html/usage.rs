@@ -149,7 +149,7 @@ fn of_step(at: &str, usage: &Usage) -> Markup {
             (time_spent(usage))
             @if !usage.hops.is_empty() {
                 details {
-                    summary { (format!("Statements and calls, heard for {:.0} % of the time", 100.0 * usage.heard_share)) }
+                    summary { (format!("Statements and calls, observed for {:.0} % of the time", 100.0 * usage.heard_share)) }
                     (table(&["Between", "Statement or call", "#a second", "#mean", "#under way"], &calls))
                 }
             }

@@ -48,6 +48,9 @@ pub struct Cell {
     /// It is a race whose requests the application has taken one at a time.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub lacks_overlap: bool,
+    /// It has passed in the baseline, which does not count as a run: the application may have changed since.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    pub has_passed_in_the_baseline: bool,
     /// How many of its aims were tried, and how many it has.
     pub aims: [u64; 2],
     /// If not, it is less likely to find anything, and comes after the sweep.
@@ -103,6 +106,14 @@ impl Outcome {
 }
 
 impl Cell {
+    /// What came of it, as a report has it.
+    pub fn words(&self) -> &'static str {
+        match self.outcome {
+            Outcome::NotReached if self.has_passed_in_the_baseline => "passed in the baseline",
+            outcome => outcome.words(),
+        }
+    }
+
     /// Of several runs, the highest counts. A race without overlap is just above a pass, since a run that has held no
     /// request passes too.
     fn rank(&self) -> (Outcome, bool) {
@@ -137,6 +148,7 @@ impl Grid {
         own.aims = [(own.aims[0] + cell.aims[0]).min(all), all];
         own.is_of_the_sweep |= cell.is_of_the_sweep;
         own.is_unjudged |= cell.is_unjudged;
+        own.has_passed_in_the_baseline |= cell.has_passed_in_the_baseline;
         let decides = cell.rank() > own.rank() || cell.rank() == own.rank() && own.why.is_empty();
         own.lacks_overlap |= cell.lacks_overlap;
         own.seeds.extend(cell.seeds);

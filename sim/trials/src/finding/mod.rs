@@ -79,7 +79,8 @@ fn clip(text: &str, width: usize) -> String {
     if text.chars().count() > width { text.chars().take(width - 1).chain(['…']).collect() } else { text }
 }
 
-/// A shape or a name without the mark that stands for values: `cart:*` for a key, and `…` in a statement.
+/// A shape or a name without the mark that stands for values: `cart:*` for a key, and `…` in a statement. The
+/// elements of a page, which are compared as a list, go by their tag.
 pub fn unmasked(text: &str) -> String {
     let mut before = ' ';
     let plain = |letter: char| {
@@ -93,7 +94,7 @@ pub fn unmasked(text: &str) -> String {
             '…'
         }
     };
-    text.chars().map(plain).collect()
+    text.replace(">[]", ">").chars().map(plain).collect()
 }
 
 /// Each as `db: orders total`, also if the change is in a document that it holds. None if a whole row differs.

@@ -6,7 +6,7 @@ use crate::scene::Fault;
 
 pub(super) const KIND: Kind = Kind {
     title: "crash",
-    lack: "the step was not heard to write before its reply",
+    lack: "the step was not observed to write before its reply",
     technique: "interruptions",
     checker: "atomicity",
     turns: |step| once(step.can_be_interrupted(), usize::from(step.calls)),

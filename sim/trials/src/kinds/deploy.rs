@@ -13,7 +13,7 @@ const MOST_COMMITS: usize = 4;
 
 pub(super) const KIND: Kind = Kind {
     title: "deploy",
-    lack: "the step was not heard to write before its reply",
+    lack: "the step was not observed to write before its reply",
     technique: "lifetimes",
     checker: "atomicity",
     turns: |step| once(step.can_be_interrupted(), 0),

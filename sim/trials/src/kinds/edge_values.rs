@@ -10,7 +10,7 @@ use std::collections::BTreeSet;
 
 pub(super) const KIND: Kind = Kind {
     title: "edge values",
-    lack: "the step has no body, or was not heard to write",
+    lack: "the step has no body, or was not observed to write",
     technique: "edge_values",
     checker: "edge-values",
     is_likely: |_, _| false,

@@ -33,7 +33,7 @@ pub(super) fn search(judge: &mut Judge<'_>, race: &Scene, seen: &Observation) ->
     }
     let name = judge.rehearsal().name(race.requests[0].step);
     let why = match reads.len() {
-        0 => "none of its reads was heard".to_owned(),
+        0 => "none of its reads was observed".to_owned(),
         1..=MOST_READS => return Ok(None),
         _ => format!("it was held at only {MOST_READS} of its reads"),
     };

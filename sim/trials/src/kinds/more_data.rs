@@ -13,7 +13,7 @@ const MOST_READS: usize = 12;
 
 pub(super) const KIND: Kind = Kind {
     title: "more data",
-    lack: "the step adds no rows that a read was heard to ask for, or it works only once",
+    lack: "the step adds no rows that a read was observed to ask for, or it works only once",
     technique: "more_data",
     turns: |step| once(step.fills_a_list, 0),
     scenes,

@@ -359,15 +359,16 @@ impl Client {
                 names.extend(more.iter().map(|it| match it {
                     Own::Typed(field) => format!("`{}` in `{}`", field.name, step.name),
                     Own::InPath(..) => format!("name in the path of `{}`", step.name),
-                    _ => format!("random key in `{}`", step.name),
+                    _ => format!("a random key in `{}`", step.name),
                 }));
             }
             users.steps.push((index, users.values_in(usual, &behind.known)));
         }
         names.dedup();
-        users
-            .notes
-            .extend((!names.is_empty()).then(|| format!("each visit has its own {}", names.join(", "))));
+        users.notes.extend(
+            (!names.is_empty())
+                .then(|| format!("these differ from one visit to the next: {}", names.join(", "))),
+        );
         users
     }
 

@@ -187,11 +187,11 @@ impl Campaign<'_> {
             item.traces.iter().for_each(|trace| swept.add_trace(*trace));
             let has_passed = is_own(item.seed) && earlier.has_passed(item.fingerprint);
             swept.set_passed(item.fingerprint, has_passed);
-            if has_passed && self.wishes.next_seed > 0 {
-                self.loose_evidence
-                    .lock()
-                    .grid
-                    .add(Cell { outcome: Outcome::PassedEarlier, ..item.cell.clone() });
+            if has_passed {
+                self.loose_evidence.lock().grid.add(match self.wishes.next_seed {
+                    0 => Cell { has_passed_in_the_baseline: true, ..item.cell.clone() },
+                    _ => Cell { outcome: Outcome::PassedEarlier, ..item.cell.clone() },
+                });
             }
         }
         if self.wishes.earlier.is_some() && !items.is_empty() {

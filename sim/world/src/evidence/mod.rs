@@ -121,8 +121,8 @@ impl Evidence {
     pub(crate) fn of_trials(&self, quotes: bool) -> Vec<String> {
         let [run, all] = self.grid.progress();
         let rest = if run < all { " More seeds, or --for, go on to the rest." } else { "" };
-        let count =
-            (all > 0).then(|| format!("The flow's steps had {run} of their {all} first trials.{rest}"));
+        let count = (all > 0)
+            .then(|| format!("Counting those after the sweep too, {run} of {all} trials ran.{rest}"));
         let [tried, all] = self.grid.aims();
         let rest =
             if tried < all { ", the likeliest first. More seeds, or --for, go on to the others" } else { "" };

@@ -1,6 +1,6 @@
 //! The page of a run that has an account. All but its timeline and its list of events reads without a script.
 
-use super::super::parts::{command, seed_badge};
+use super::super::parts::{command, prose, seed_badge};
 use super::super::{story, window};
 use super::{entries, stacks};
 use crate::format::{clip, count, instant, plural};
@@ -37,8 +37,8 @@ pub(super) fn content(seed: &SeedResult, account: &Account, timeline: &Markup) -
                     a href="#violations" { (plural(seed.violations.len() as u64, "violation")) }
                 }
             }
-            h1 { (heading) }
-            @if !lead.is_empty() { p.lead { (lead) } }
+            h1 { (prose(&heading)) }
+            @if !lead.is_empty() { p.lead { (prose(&lead)) } }
             nav { @for (id, name, _) in sections.iter().filter(|(id, ..)| has(id)) { a href={ "#" (id) } { (name) } } }
         }
         main {
@@ -56,7 +56,7 @@ pub(super) fn content(seed: &SeedResult, account: &Account, timeline: &Markup) -
         }
         script id="account" type="application/json" { (PreEscaped(entries::to_json(account))) }
     };
-    (format!("Seed {}: {}", seed.seed, clip(&heading, 80)), content)
+    (format!("Seed {}: {}", seed.seed, clip(&heading.replace('`', ""), 80)), content)
 }
 
 /// The first sentence of what was found, and the rest of its line.

@@ -117,7 +117,7 @@ fn each_visit_signs_up_with_a_name_and_orders_with_a_key_of_its_own() {
         "(seedstorm) unsent: POST /first/install"
     );
     for words in [
-        "its own `mail` in `POST /users`, random key in `POST /orders`",
+        "its own `mail` in `POST /users`, a random key in `POST /orders`",
         "`POST /first/install` does not work for a fresh user. The first visit got 201",
         "`leave_out = [\"POST /first/install\"]`",
         "--timeout does not apply",
