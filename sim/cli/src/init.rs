@@ -10,6 +10,7 @@ use std::path::{Path, PathBuf};
 
 pub(crate) const EXAMPLES: &str = "\
 Examples:
+  seedstorm init --demo                 a small web application with two bugs to find
   seedstorm init && seedstorm test      from compose.yaml or Cargo.toml; else a built-in example
   seedstorm init deploy/stack.yml       from this Compose file; writes deploy/seedstorm.toml
   seedstorm init -f a.yml -f b.yml      from both, as `docker compose` merges them
@@ -17,6 +18,13 @@ Examples:
   seedstorm init --schema               prints the JSON Schema that editors use
 
 Exit codes: 0 written; 2 wrong usage, a bad input, or the file is there already.";
+
+/// What `--demo` writes, beside the schema.
+const DEMO: [(&str, &str); 3] = [
+    ("app.py", include_str!("demo/app.py")),
+    ("visit.toml", include_str!("demo/visit.toml")),
+    (FILE_NAME, include_str!("demo/seedstorm.toml")),
+];
 
 #[derive(clap::Args)]
 pub(crate) struct InitCommand {
@@ -44,7 +52,10 @@ pub(crate) struct InitCommand {
     /// Write the built-in example, whatever this directory has
     #[arg(long)]
     example: bool,
-    /// Replace a seedstorm.toml that is there
+    /// Write a small web application with two bugs, and a visit of it. It needs python3
+    #[arg(long, conflicts_with_all = ["from", "files", "profiles", "env_files", "project_name", "example", "schema"])]
+    demo: bool,
+    /// Replace a seedstorm.toml that is there, or the files of the demo
     #[arg(long)]
     force: bool,
     /// Only print the JSON Schema of seedstorm.toml
@@ -60,17 +71,36 @@ impl InitCommand {
             print!("{}", schema());
             return Ok(0);
         }
-        self.json.of(|| self.write())
+        self.json.of(|| if self.demo { self.write_the_demo() } else { self.write() })
     }
 
-    fn write(&self) -> anyhow::Result<Answer> {
-        let options = self.options();
-        let file = options.files.first().map_or(FILE_NAME.into(), |first| first.with_file_name(FILE_NAME));
+    fn ensure_it_may_write(&self, file: &Path) -> anyhow::Result<()> {
         ensure!(
             self.force || file.symlink_metadata().is_err(),
             "{} is there already; --force replaces it",
             file.display()
         );
+        Ok(())
+    }
+
+    fn write_the_demo(&self) -> anyhow::Result<Answer> {
+        DEMO.iter().try_for_each(|(name, _)| self.ensure_it_may_write(Path::new(name)))?;
+        let (schema, mut files) = (schema(), Vec::new());
+        for (name, text) in DEMO.into_iter().chain([(SCHEMA_NAME, schema.as_str())]) {
+            fs::write(name, text).with_context(|| format!("cannot write {name}"))?;
+            files.push(name.to_owned());
+        }
+        let summary =
+            format!("wrote app.py, a web application with two bugs; visit.toml, its visit; and {FILE_NAME}");
+        let next = "seedstorm test".to_owned();
+        println!("{summary}\nnext: {next}");
+        Ok(Answer { summary, files, next: Some(next), ..Answer::default() })
+    }
+
+    fn write(&self) -> anyhow::Result<Answer> {
+        let options = self.options();
+        let file = options.files.first().map_or(FILE_NAME.into(), |first| first.with_file_name(FILE_NAME));
+        self.ensure_it_may_write(&file)?;
         let directory = file.parent().unwrap_or(Path::new(""));
         let draft = if self.example { Draft::example() } else { Draft::of_project(directory, &options)? };
         for (path, text) in [(&file, &draft.text), (&file.with_file_name(SCHEMA_NAME), &schema())] {

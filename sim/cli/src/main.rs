@@ -52,6 +52,7 @@ const PANICKED: &str = "harness fault: Seedstorm itself has panicked, which says
 
 const EXAMPLES: &str = "\
 Examples:
+  seedstorm init --demo && seedstorm test           finds two bugs in a small web application
   seedstorm init                                    describes your Compose stack
   seedstorm record                                  serves it, while you click through it
   seedstorm test --for 10m                          finds the bugs in that visit
