@@ -3,7 +3,7 @@
 #
 #   docker build --target node -t seedstorm .
 #   docker build --target duckdb -t seedstorm-duckdb .
-#   docker build --target storm -t seedstorm-storm .      campaigns, see docs/shards.md
+#   docker build --target storm -t seedstorm-storm .      campaigns, see docs/campaigns.md
 #
 # Base images are pinned to a version: what is built tomorrow is built with the same compiler.
 ARG RUST_IMAGE=rust:1.90.0-slim-bookworm

@@ -1,4 +1,4 @@
-# 100,000 seeds of a system file in 16 pods, and then one report. See docs/shards.md.
+# 100,000 seeds of a system file in 16 pods, and then one report. See docs/campaigns.md.
 # The image has `seedstorm`, your programs, and /system/seedstorm.toml.
 apiVersion: v1
 kind: PersistentVolumeClaim

@@ -1,4 +1,4 @@
-# 100,000 seeds of a system file over a NATS work queue. See docs/shards.md.
+# 100,000 seeds of a system file over a NATS work queue. See docs/campaigns.md.
 # The image has `seedstorm`, your programs, and /system/seedstorm.toml.
 # The Secret `seedstorm-queue` has the keys `url` and, if the server asks for one, `login`.
 apiVersion: v1

@@ -1,4 +1,5 @@
-//! The counts in `tests/budgets.toml` that Cargo knows: programs, dependencies, and what an edit rebuilds.
+//! The counts in `tests/budgets.toml` that need no test run: programs, dependencies, what an edit rebuilds, and the
+//! size of the manual.
 
 use crate::assert_none;
 use crate::builds::{metadata, tree};
@@ -126,6 +127,23 @@ fn an_edit_links_no_more_programs_again_than_its_budget() {
     });
     assert_none(
         "tests/budgets.toml; `cargo tree --invert NAME` shows who imports a package:",
+        complaints.collect(),
+    );
+}
+
+/// Any edit changes the words, so this budget is only an upper bound.
+#[test]
+fn the_manual_is_no_longer_than_its_budget() {
+    let paths = fs::read_dir(root().join("docs")).unwrap().map(|entry| entry.unwrap().path());
+    let pages = Vec::from_iter(paths.filter(|path| path.extension().is_some_and(|it| it == "md")));
+    let words = pages.iter().map(|page| fs::read_to_string(page).unwrap().split_whitespace().count()).sum();
+    let budgets = budgets("manual");
+    let over = [("pages", pages.len()), ("words", words)]
+        .into_iter()
+        .filter(|(name, count)| *count > budgets[*name]);
+    let complaints = over.filter_map(|(name, count)| complaint(name, count, budgets[name]));
+    assert_none(
+        "tests/budgets.toml; cut a topic from the manual, and never clip a sentence:",
         complaints.collect(),
     );
 }

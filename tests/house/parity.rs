@@ -1,4 +1,4 @@
-//! `rt` has what tokio has, under the same names and with the same signatures, or `docs/rt.md` says why not.
+//! `rt` has what tokio has, under the same names and with the same signatures, or `docs/porting.md` says why not.
 //!
 //! Reads the source of the tokio that the lock file names, once for its functions and once for the paths that its
 //! modules export. Leaves out implementations of traits, apart from `From` for `io::Error`, and what
@@ -252,9 +252,9 @@ fn spellings(path: &str) -> Vec<String> {
     (1..parts.len()).map(|from| format!("{}::{}", parts[0], parts[from..].join("::"))).collect()
 }
 
-/// What `docs/rt.md` says that `rt` does not have: names, of which the last part may be `*`.
+/// What `docs/porting.md` says that `rt` does not have: names, of which the last part may be `*`.
 fn left_out() -> Vec<String> {
-    let page = fs::read_to_string(root().join("docs/rt.md")).unwrap();
+    let page = fs::read_to_string(root().join("docs/porting.md")).unwrap();
     let table = page.split("| left out | why |").nth(1).expect("a table of what is left out");
     let rows = table.lines().skip(2).take_while(|line| line.starts_with('|'));
     let names = rows.flat_map(|row| row.split('|').nth(1).unwrap().split('`').skip(1).step_by(2));
@@ -284,7 +284,7 @@ fn rt_exports_the_paths_that_tokio_exports() {
         let missing = missing.filter(|path| !is_excused(path));
         complaints.extend(missing.map(|path| format!("{path} is missing {build} the feature `sim`")));
     }
-    assert_none("rt lacks paths of tokio (docs/rt.md says what is left out, and why):", complaints);
+    assert_none("rt lacks paths of tokio (docs/porting.md says what is left out, and why):", complaints);
 }
 
 #[test]
@@ -329,5 +329,5 @@ fn rt_has_what_tokio_has() {
         their_paths.keys().flat_map(|path| spellings(path)).chain(theirs.into_keys()).collect();
     let stale = left_out.iter().filter(|pattern| !names.iter().any(|name| matches(pattern, name)));
     complaints.extend(stale.map(|pattern| format!("tokio has no {pattern}")));
-    assert_none("rt differs from tokio (docs/rt.md says what is left out, and why):", complaints);
+    assert_none("rt differs from tokio (docs/porting.md says what is left out, and why):", complaints);
 }

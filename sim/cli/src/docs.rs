@@ -17,13 +17,29 @@ Exit codes: 0 it is printed; 2 wrong usage, or the manual does not have that wor
 const FILES: &[(&str, &str)] = include!(concat!(env!("OUT_DIR"), "/manual.rs"));
 const SKILL: &str = include_str!("../SKILL.md");
 const CONTENTS: &str = "SUMMARY.md";
-/// Topics of earlier releases, each with the page that has it now.
-const MERGED: [(&str, &str); 5] = [
-    ("call-sites", "search"),
-    ("long-faults", "search"),
-    ("shortcuts", "families"),
-    ("rust-coverage", "coverage"),
-    ("strategies", "runner"),
+/// Pages, each with the topics of earlier releases that it has now.
+const MERGED: &[(&str, &[&str])] = &[
+    ("building", &["verification"]),
+    ("campaigns", &["coverage", "rust-coverage", "shards", "trends"]),
+    ("cases", &["causes", "hangs", "stories"]),
+    ("cli", &["agents", "files", "stability"]),
+    ("compose", &["images"]),
+    ("faults", &["calls", "preemption", "time"]),
+    ("first-campaign", &["cluster", "when-a-seed-fails"]),
+    ("flows", &["actors", "pools"]),
+    ("gallery", &["yardstick"]),
+    ("install", &["introduction"]),
+    ("invariants", &["antithesis", "checkers"]),
+    ("load", &["load-results"]),
+    ("load-scenarios", &["load-flows", "load-import", "load-protocols"]),
+    ("porting", &["processes", "rt"]),
+    ("programs", &["disks", "network", "programs-limits"]),
+    ("runner", &["mutants", "strategies"]),
+    ("scenarios", &["rust-faults", "rust-programs"]),
+    ("search", &["call-sites", "families", "long-faults", "services", "shortcuts"]),
+    ("system-file", &["containers", "jobs", "operations"]),
+    ("walk-in", &["gdb"]),
+    ("workloads", &["bounds", "protocols", "requests"]),
 ];
 
 #[derive(clap::Args)]
@@ -48,7 +64,7 @@ impl DocsCommand {
 
 fn page(link: &str) -> Option<&'static str> {
     let name = link.trim_start_matches("docs/").split('#').next()?;
-    let name = MERGED.iter().find(|it| it.0 == name.trim_end_matches(".md")).map_or(name, |it| it.1);
+    let name = MERGED.iter().find(|it| it.1.contains(&name.trim_end_matches(".md"))).map_or(name, |it| it.0);
     FILES.iter().find(|(own, _)| *own == name || own.strip_suffix(".md") == Some(name)).map(|(_, text)| *text)
 }
 

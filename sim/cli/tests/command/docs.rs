@@ -25,11 +25,24 @@ fn a_link_of_a_page_can_be_followed() {
 }
 
 #[test]
+fn the_topics_of_earlier_releases_print_a_page() {
+    let topics = "actors agents antithesis bounds call-sites calls causes checkers cluster containers coverage \
+        disks families files gdb hangs images introduction jobs load-flows load-import load-protocols \
+        load-results long-faults mutants network operations pools preemption processes programs-limits \
+        protocols requests rt rust-coverage rust-faults rust-programs services shards shortcuts \
+        stability stories strategies time trends verification when-a-seed-fails yardstick";
+    let sandbox = Sandbox::new();
+    for topic in topics.split(' ') {
+        assert!(sandbox.run(&["docs", topic]).exits_with(0).starts_with("# "), "{topic}");
+    }
+}
+
+#[test]
 fn other_words_are_looked_for() {
     let sandbox = Sandbox::new();
-    let found = sandbox.run(&["docs", "Reference", "runs"]).exits_with(0);
+    let found = sandbox.run(&["docs", "Idempotency", "key"]).exits_with(0);
     assert!(
-        found.lines().all(|it| it.to_lowercase().contains("reference runs")) && found.contains("flows: "),
+        found.lines().all(|it| it.to_lowercase().contains("idempotency key")) && found.contains("flows: "),
         "{found}"
     );
     sandbox.run(&["docs", "../../etc/passwd"]).assert_error("`seedstorm docs` lists its pages");

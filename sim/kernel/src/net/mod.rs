@@ -1,4 +1,4 @@
-//! The sockets of Linux, the network between machines, and what can go wrong with it. `docs/network.md` says what is
+//! The sockets of Linux, the network between machines, and what can go wrong with it. `docs/programs.md` says what is
 //! modelled and where it differs from Linux.
 //!
 //! | module | what it holds |

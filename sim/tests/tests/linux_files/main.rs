@@ -8,8 +8,8 @@
 //! | [`sandbox`] | the temporary directory, the users, and the check that no path leaves the directory |
 //! | [`linux`], [`simulated`] | each call on either side |
 //!
-//! `SEEDSTORM_SEQUENCES` sets how many sequences are drawn, and `TMPDIR` on which file system they run. `docs/disks.md`
-//! lists what is not compared.
+//! `SEEDSTORM_SEQUENCES` sets how many sequences are drawn, and `TMPDIR` on which file system they run.
+//! `docs/programs.md` lists what is not compared.
 
 #![allow(clippy::disallowed_methods, reason = "the real file system is what the simulation is compared with")]
 

@@ -17,7 +17,7 @@ fn pages_of(heading: &str) -> Vec<String> {
     let parts = summary.split("\n# ").filter(|part| part.starts_with(heading));
     let links = parts.flat_map(|part| part.split("](").skip(1));
     let pages = Vec::from_iter(links.map(|rest| rest.split_once(')').unwrap().0.to_owned()));
-    assert!(pages.len() > 5, "{heading} has only {pages:?}");
+    assert!(pages.len() > 3, "{heading} has only {pages:?}");
     pages
 }
 
