@@ -356,8 +356,8 @@ pub(crate) enum Variation {
     RestartedBefore(u64),
     /// This time passes first.
     After(Duration),
-    /// A read is sent so often first.
-    AfterReads(usize),
+    /// A read is sent `count` times first: this one, unless another is less likely to change anything.
+    AfterReads { read: Option<usize>, count: usize },
     /// A day and an hour pass first.
     ADayLater,
     /// The replicas keep up.

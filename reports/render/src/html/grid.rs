@@ -98,11 +98,13 @@ fn is_partial(cell: &Cell) -> bool {
 
 /// The trials of one step and kind. The worst outcome stands for all, and a race has one for each rival.
 fn cell(cells: &[&Cell], number: &dyn Fn(&str) -> Option<usize>, linked: &[u64]) -> Markup {
-    let possible = Vec::from_iter(cells.iter().filter(|it| it.outcome != Outcome::NotPossible));
+    let possible = Vec::from_iter(
+        cells.iter().filter(|it| it.outcome != Outcome::NotPossible || it.lacks_overlap || it.is_unjudged),
+    );
     // One rival that has passed must not hide another of which less is known.
     let rank = |cell: &&&Cell| match cell.outcome {
         Outcome::NotReached if !cell.has_passed_in_the_baseline => (Outcome::Passed, 3),
-        Outcome::NotReached | Outcome::Deferred => (Outcome::Passed, 2),
+        Outcome::NotReached | Outcome::Deferred | Outcome::NotPossible => (Outcome::Passed, 2),
         Outcome::Passed if is_partial(cell) => (Outcome::Passed, 1),
         outcome => (outcome, 0),
     };
@@ -153,6 +155,7 @@ mod tests {
                 "1 passed, 1 passed in the baseline",
             ),
             (Cell { outcome: Outcome::Deferred, ..Cell::default() }, "deferred"),
+            (Cell { outcome: Outcome::NotPossible, lacks_overlap: true, ..Cell::default() }, "not possible"),
             (Cell { aims: [1, 3], ..passed.clone() }, "passed in part"),
         ] {
             let markup = beside_it(other);

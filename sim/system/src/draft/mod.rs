@@ -50,8 +50,8 @@ use text::comment;
 /// The file beside a draft that its first line points editors to.
 pub const SCHEMA_NAME: &str = "seedstorm.schema.json";
 
-const NO_COMPOSE_FILE: &str = "there is no Compose file here. `seedstorm init --demo --force` writes a web \
-    application with two bugs to find. For one of your own, see `seedstorm docs first-application`";
+const NO_COMPOSE_FILE: &str = "there is no Compose file here. In an empty directory, `seedstorm init --demo` \
+    writes a web application with two bugs to find. For one of your own, see `seedstorm docs first-application`";
 const MANIFEST: &str = "Cargo.toml";
 
 const FAULTS: &str = r#"

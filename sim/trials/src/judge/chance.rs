@@ -158,7 +158,7 @@ impl Judge<'_> {
     }
 
     /// Whether the step stores less after a restart than it usually does, whatever its reply says.
-    fn lacks_its_effect(&self, [usual, restarted]: [Seen<'_>; 2]) -> Asked<bool> {
+    pub(super) fn lacks_its_effect(&self, [usual, restarted]: [Seen<'_>; 2]) -> Asked<bool> {
         let idle = self.reference(&[], Depth::Shown)?;
         let effect = |run| {
             let stored = self.difference(run, idle, Depth::Shown)?.into_iter().filter(is_stored);
@@ -168,7 +168,7 @@ impl Judge<'_> {
     }
 
     /// Drops the changes of the `damage`, and tells the report `what` was left out.
-    fn unchecked_in(&mut self, what: &str, damage: Damage) -> Damage {
+    pub(super) fn unchecked_in(&mut self, what: &str, damage: Damage) -> Damage {
         let name = self.rehearsal().name(self.setting.step);
         self.memory.omissions.insert(format!("`{name}` is unchecked in {what}"));
         Damage { changes: Vec::new(), ..damage }

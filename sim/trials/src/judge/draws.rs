@@ -83,7 +83,7 @@ impl Judge<'_> {
     }
 
     /// Whether all of the damage is in totals, to which each request of a race adds its own amount.
-    fn are_sums(&self, Damage { order, changes, .. }: &Damage) -> Asked<bool> {
+    pub(super) fn are_sums(&self, Damage { order, changes, .. }: &Damage) -> Asked<bool> {
         for change in changes {
             for column in change.columns() {
                 if !self.is_a_sum(order, change, column)? {

@@ -2,13 +2,29 @@
 //! it no noise, since it may rest on what the user has put there, such as a basket. It is noise if reads advance it, as they
 //! do the number of a request, or if two restarted runs disagree on it once the user has filled that memory again.
 
+use super::chance::have_the_same_statuses;
 use super::references::MaskSource;
 use super::{Asked, Damage, Judge, Seen, is_shown, overlaps};
-use crate::scene::{Depth, Order, Scene, Variation};
+use crate::scene::{Depth, Order, Request, Scene, Variation};
 use crate::state::Change;
 
+fn is_among(changes: &[Change], change: &Change) -> bool {
+    changes.iter().any(|other| overlaps(change, other))
+}
+
 fn is_touched(damage: &Damage, changes: &[Change]) -> bool {
-    damage.changes.iter().any(|own| changes.iter().any(|other| overlaps(own, other)))
+    damage.changes.iter().any(|change| is_among(changes, change))
+}
+
+fn differ_only_in_digits(values: [&str; 2]) -> bool {
+    let [one, other] = values.map(|it| it.replace(|it: char| it.is_ascii_digit(), ""));
+    one == other
+}
+
+/// A reference run after a restart, before which the user does again what they have done so far.
+fn after_another_visit(order: &[Request], salt: u64) -> Scene {
+    let restarted = Scene::reference(order, Depth::Shown).varied(Variation::RestartedBefore(salt));
+    Scene { reloads_first: true, repeats_the_visit: true, ..restarted }
 }
 
 impl Judge<'_> {
@@ -19,15 +35,28 @@ impl Judge<'_> {
         orders: &[Order],
         damage: Damage,
     ) -> Asked<Damage> {
-        let usual = Scene::reference(&damage.order, Depth::Shown);
-        let once = self.see(&usual.varied(Variation::AfterReads(1)))?;
-        let twice = self.see(&usual.varied(Variation::AfterReads(2)))?;
-        let mut counts = self.difference(once, twice, Depth::Shown)?;
-        counts.retain(Change::is_in_values);
-        if !is_touched(&damage, &counts) {
+        let read = damage.changes.iter().find_map(|change| self.rehearsal().read_of(change));
+        let runs = |order: &[Request]| {
+            let run = |count| {
+                self.see(&Scene::reference(order, Depth::Shown).varied(Variation::AfterReads { read, count }))
+            };
+            Ok([run(1)?, run(2)?])
+        };
+        let touches_the_damage = |[once, twice]: [Seen<'_>; 2]| {
+            let mut changes = self.difference(once, twice, Depth::Shown)?;
+            changes.retain(Change::is_in_values);
+            Ok(is_touched(&damage, &changes))
+        };
+        let counted = runs(&damage.order)?;
+        // Reads may advance data too: a credit that each one costs, or a total of views that the step adds to.
+        if !have_the_same_statuses(counted)
+            || !touches_the_damage(counted)?
+            || touches_the_damage(runs(&[])?)?
+            || self.are_sums(&damage)?
+        {
             return Ok(damage);
         }
-        self.learn(Depth::Shown, MaskSource::Equal([once.0, twice.0]));
+        self.learn(Depth::Shown, MaskSource::Equal(counted.map(|run| run.0)));
         self.nearest(seen, (orders, Depth::Shown), &is_shown)
     }
 
@@ -39,16 +68,47 @@ impl Judge<'_> {
         mut damage: Damage,
         (comparisons, are_small): (u64, bool),
     ) -> Asked<Damage> {
-        let usual = Scene::reference(&damage.order, Depth::Shown);
-        let refilled = Scene { reloads_first: true, repeats_the_visit: true, ..usual.clone() };
+        let order = damage.order.clone();
+        let usual = self.reference(&order, Depth::Shown)?;
         for salt in 1..=comparisons {
-            if !is_touched(&damage, &self.difference(restarted, self.see(&usual)?, Depth::Shown)?) {
-                break;
+            if !is_touched(&damage, &self.difference(restarted, usual, Depth::Shown)?) {
+                return Ok(damage);
             }
-            let run = |salt| self.see(&refilled.varied(Variation::RestartedBefore(salt)));
+            let run = |salt| self.see(&after_another_visit(&order, salt));
             self.learn_the_draws([run(salt)?, run(salt + 1)?], are_small)?;
             damage = self.nearest(seen, (orders, Depth::Shown), &is_shown)?;
         }
+        if !are_small && self.may_be_counted_in_memory(&damage, &order, restarted)? {
+            damage = self
+                .unchecked_in("a number that a restart changes, and another visit does not restore", damage);
+        }
         Ok(damage)
+    }
+
+    /// Whether all of the `damage` is in numbers that a restart changes for good. A count of writes does that, but so does
+    /// an amount in a basket that the user cannot fill again.
+    fn may_be_counted_in_memory(
+        &self,
+        damage: &Damage,
+        order: &[Request],
+        restarted: Seen<'_>,
+    ) -> Asked<bool> {
+        let usual = self.reference(order, Depth::Shown)?;
+        if damage.changes.is_empty()
+            || !damage.changes.iter().all(|change| change.is_only_in(differ_only_in_digits))
+            || !self.rehearsal().unstored_commands_before(self.setting.step).is_empty()
+            || !have_the_same_statuses([usual, restarted])
+            || self.lacks_its_effect([usual, restarted])?
+        {
+            return Ok(false);
+        }
+        for run in [restarted, self.see(&after_another_visit(order, 1))?] {
+            let mut changed = self.difference(run, usual, Depth::Shown)?;
+            changed.retain(Change::is_in_values);
+            if !damage.changes.iter().all(|change| is_among(&changed, change)) {
+                return Ok(false);
+            }
+        }
+        Ok(true)
     }
 }

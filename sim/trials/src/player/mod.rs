@@ -233,7 +233,7 @@ impl<'a, L: Lab> Player<'a, L> {
                     self.restart(false).await?;
                 }
             }
-            Variation::AfterReads(count) => self.read_first(scene, count).await,
+            Variation::AfterReads { read, count } => self.read_first(scene, read, count).await,
             Variation::ADayLater => {
                 leap(lab, A_DAY);
                 self.settle(Depth::Shown).await;

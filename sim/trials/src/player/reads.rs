@@ -58,12 +58,14 @@ fn add(state: &mut State, read: Table, reply: &Reply) {
 
 impl<L: Lab> Player<'_, L> {
     /// Sends a read `count` times. A later one that writes nothing is the least likely to change what the scene works on.
-    pub(super) async fn read_first(&self, scene: &Scene, count: usize) {
+    pub(super) async fn read_first(&self, scene: &Scene, preferred: Option<usize>, count: usize) {
         let can_be_sent = |read: &usize| {
             self.walk.values_for(&self.lab.steps()[*read]).is_some()
                 && scene.requests.iter().all(|request| request.step != *read)
         };
-        let risk = |read: &usize| (self.rehearsal.profiles[*read].may_write(), *read < self.step);
+        let risk = |read: &usize| {
+            (self.rehearsal.profiles[*read].may_write(), Some(*read) != preferred, *read < self.step)
+        };
         let Some(read) = self.rehearsal.reads().filter(can_be_sent).min_by_key(risk) else { return };
         for _ in 0..count {
             self.lab

@@ -117,7 +117,7 @@ fn each_visit_signs_up_with_a_name_and_orders_with_a_key_of_its_own() {
         "(seedstorm) unsent: POST /first/install"
     );
     for words in [
-        "its own `mail` in `POST /users`, a random key in `POST /orders`",
+        "to the next: `mail` in `POST /users`, a random key in `POST /orders`",
         "`POST /first/install` does not work for a fresh user. The first visit got 201",
         "`leave_out = [\"POST /first/install\"]`",
         "--timeout does not apply",
@@ -162,7 +162,7 @@ step = [
 ]"#;
     let (sandbox, outcome) = load_of([visit, ""], 0, &[]);
     let (step, json) = (breakdowns(&sandbox).remove(0), sandbox.read("load.json"));
-    assert!(outcome.stderr.contains("its own `title` in `POST /drafts`"), "{}", outcome.stderr);
+    assert!(outcome.stderr.contains("to the next: `title` in `POST /drafts`"), "{}", outcome.stderr);
     let failing = step.requests.iter().filter(|it| !it.errors.is_empty());
     assert_eq!((Vec::from_iter(failing.map(|it| &*it.name)), step.requests.len()), (vec!["POST /login"], 7));
     assert!(
