@@ -393,9 +393,10 @@ fn a_command_whose_words_an_entry_script_would_split_is_drafted_for_the_host_as_
 fn the_demo_replaces_no_file_unless_it_is_told_to() {
     let sandbox = Sandbox::with(&[("app.py", "mine")]);
     sandbox.run(&["init", "--demo"]).assert_error("app.py is there already; --force replaces it");
-    assert!(sandbox.read("app.py") == "mine" && !sandbox.path("seedstorm.toml").exists());
+    let application = || std::fs::read_to_string(sandbox.path("app.py")).unwrap();
+    assert!(application() == "mine" && !sandbox.path("seedstorm.toml").exists());
     assert!(sandbox.run(&["init", "--demo", "--force"]).exits_with(0).contains("next: seedstorm test"));
-    assert!(sandbox.read("app.py").contains("Coffee card"));
+    assert!(application().contains("Coffee card"));
 }
 
 #[test]

@@ -256,8 +256,11 @@ impl<L: Lab> Player<'_, L> {
             self.read_each(&[*source], walks, &reading, notes).await;
         }
         reads.retain(|read| !sources.contains(read));
-        self.read_each(&reads, walks, &reading, seen).await;
-        self.read_each(&last, walks, &reading, seen).await;
+        // A link that redirects may leave a message for the next page, which must not be that of another request.
+        let links = Vec::from_iter(reads.extract_if(.., |read| self.rehearsal.profiles[*read].redirects()));
+        for round in [reads, links, last] {
+            self.read_each(&round, walks, &reading, seen).await;
+        }
         for step in self.rehearsal.reads().map(|read| &self.lab.steps()[read]) {
             let values =
                 |name: &usize| walks.iter().find_map(|walk| Some((*name, walk.value(step, *name)?.clone())));
