@@ -3,6 +3,7 @@
 //! The two are kept apart: a generator that did not keep its schedule says nothing about the target, and
 //! a target that kept every user waiting is not the generator's fault.
 
+use super::throughput::Backlog;
 use crate::Slo;
 use reports::model::{LatencySummary, LoadStep, Validity};
 use std::time::Duration;
@@ -76,8 +77,8 @@ pub fn judge(facts: &StepFacts) -> Verdict {
 pub(crate) struct Findings {
     /// Each limit that was broken.
     pub(crate) breaches: Vec<String>,
-    /// The rate at which the target completed arrivals, if its backlog was growing.
-    pub(crate) behind_at_rps: Option<f64>,
+    /// If the target has not kept up: how that shows, and the rate at which it completed arrivals.
+    pub(crate) behind: Option<(Backlog, f64)>,
     /// Failures of requests that have an error limit of their own.
     pub(crate) limited_failures: u64,
     /// Arrivals for which the generator had no socket.
@@ -186,8 +187,12 @@ fn target_miss(facts: &StepFacts, findings: Findings, is_generator_late: bool) -
             share(facts.sent_on_time, facts.offered)
         ));
     }
-    if let Some(rps) = findings.behind_at_rps {
-        reasons.push(format!("the target completed only {rps:.1}/s, so its backlog kept growing"));
+    if let Some((backlog, rps)) = findings.behind {
+        let advice = match backlog {
+            Backlog::Queue => "",
+            Backlog::Unsettled => " (if it is merely slow, make --settle longer than its latencies)",
+        };
+        reasons.push(format!("the target completed only {rps:.1}/s, so its backlog kept growing{advice}"));
     }
     if facts.ok + findings.limited_failures < facts.offered && !facts.slo.limits_errors() {
         let failed = facts.offered - facts.ok;
@@ -252,7 +257,10 @@ mod tests {
 
     #[test]
     fn a_target_that_answers_everything_ever_later_has_missed_the_step() {
-        let verdict = judge_with(&good(), Findings { behind_at_rps: Some(200.0), ..Findings::default() });
+        let behind =
+            |backlog| judge_with(&good(), Findings { behind: Some((backlog, 200.0)), ..Findings::default() });
+        assert!(behind(Backlog::Unsettled).missed.is_some_and(|reason| reason.contains("--settle")));
+        let verdict = behind(Backlog::Queue);
         let reason = "the target completed only 200.0/s, so its backlog kept growing";
         assert_eq!((verdict.carried, verdict.missed.as_deref()), (false, Some(reason)));
     }

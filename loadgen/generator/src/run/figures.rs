@@ -78,7 +78,7 @@ pub(super) fn conclude_step(
     let limited = breakdown.requests.iter().filter(|request| plan.slo.limits_errors_of(&request.name));
     let findings = Findings {
         breaches: breakdown.limits.iter().filter_map(breach).collect(),
-        behind_at_rps: throughput.has_fallen_behind.then(|| step.ok as f64 / throughput.seconds),
+        behind: throughput.backlog.map(|backlog| (backlog, step.ok as f64 / throughput.seconds)),
         limited_failures: limited.map(|request| request.sent.saturating_sub(request.ok)).sum(),
         out_of_sockets: failures.get(&Failure::OutOfSockets).copied().unwrap_or_default(),
         users_wanted: (around.users < plan.users).then_some(plan.users),

@@ -14,6 +14,8 @@ const LEAST_CHANGE_SECONDS: f64 = 0.05;
 const SIGNIFICANT: f64 = 3.0;
 /// One arrival more or less is a matter of where the step happens to end.
 const LEAST_BACKLOG: f64 = 2.0;
+/// Share of the second half's arrivals that may pile up, since the long tail of a slow target is still filling then.
+const TAIL_SHARE: f64 = 0.1;
 
 /// The measured part of a step, as it was planned.
 #[derive(Clone, Debug)]
@@ -34,6 +36,11 @@ pub(crate) struct Completions {
     late: Moments,
     /// An arrival of the first quarter was still waiting at the end of the window.
     has_starved: bool,
+    /// Those that were under way in the middle of the window, and at its end.
+    open_in_the_middle: u64,
+    open_at_the_end: u64,
+    /// Those that were due in the quarter before the middle.
+    due_before_the_middle: u64,
 }
 
 /// What a step's successes amount to.
@@ -41,8 +48,17 @@ pub(crate) struct Completions {
 pub(crate) struct Throughput {
     /// The time that they stand for: the measured time, or more if they came at a lower rate.
     pub(crate) seconds: f64,
-    /// The target's backlog was growing.
-    pub(crate) has_fallen_behind: bool,
+    /// `None` if the target has kept up.
+    pub(crate) backlog: Option<Backlog>,
+}
+
+/// How it shows that a target has not kept up.
+#[derive(Clone, Copy, Debug, PartialEq)]
+pub(crate) enum Backlog {
+    /// The latencies have changed as those of a growing queue do.
+    Queue,
+    /// Requests were still piling up at the end. A target that is slower than the step is long looks the same.
+    Unsettled,
 }
 
 impl Completions {
@@ -50,6 +66,9 @@ impl Completions {
     pub(crate) fn record(&mut self, Window { time: window, .. }: &Window, lasted: Range<Instant>) {
         let Range { start: due, end } = lasted;
         self.within += u64::from(window.contains(&end));
+        let middle = window.start + (window.end - window.start) / 2;
+        self.open_in_the_middle += u64::from((due..end).contains(&middle));
+        self.open_at_the_end += u64::from(end >= window.end);
         if due < window.start {
             return;
         }
@@ -58,6 +77,8 @@ impl Completions {
         if due < window.start + quarter {
             self.early.add(Moments::of(latency));
             self.has_starved |= end >= window.end;
+        } else if due < middle {
+            self.due_before_the_middle += 1;
         } else if due + quarter >= window.end {
             self.late.add(Moments::of(latency));
         }
@@ -69,6 +90,9 @@ impl Completions {
         self.early.add(other.early);
         self.late.add(other.late);
         self.has_starved |= other.has_starved;
+        self.open_in_the_middle += other.open_in_the_middle;
+        self.open_at_the_end += other.open_at_the_end;
+        self.due_before_the_middle += other.due_before_the_middle;
     }
 
     fn cover(&mut self, more: Range<Instant>) {
@@ -92,10 +116,27 @@ impl Completions {
             _ => until_the_last,
         };
         if seconds <= measured * (1.0 + TOLERANCE) {
-            return Throughput { seconds: measured, has_fallen_behind: false };
+            return Throughput { seconds: measured, backlog: None };
         }
         let has_backlog = !window.is_closed_loop && ok as f64 * (1.0 - measured / seconds) >= LEAST_BACKLOG;
-        Throughput { seconds, has_fallen_behind: has_backlog && self.shows_a_growing_queue(measured) }
+        let backlog = if self.shows_a_growing_queue(measured) {
+            Some(Backlog::Queue)
+        } else {
+            self.has_piled_up(ok).then_some(Backlog::Unsettled)
+        };
+        Throughput { seconds, backlog: backlog.filter(|_| has_backlog) }
+    }
+
+    /// More requests were under way at the end than in the middle. Unlike the latencies, this does not depend on the
+    /// order in which the target serves them.
+    fn has_piled_up(&self, ok: u64) -> bool {
+        // By Little's law, the number grows with the rate of a rising schedule.
+        let rise = (self.late.count / self.due_before_the_middle.max(1) as f64).max(1.0);
+        let expected = self.open_in_the_middle as f64 * rise;
+        let found = self.open_at_the_end as f64;
+        // With evenly spaced arrivals, such a count varies at most about half as much as a Poisson count.
+        let error = ((expected + found) / 2.0).sqrt();
+        found - expected > (SIGNIFICANT * error).max(TAIL_SHARE * ok as f64 / 2.0)
     }
 
     /// Later arrivals wait longer, or earlier ones if the target serves the newest first.

@@ -21,8 +21,8 @@ impl Step {
         schedule.arrivals().map(|due| due.as_secs_f64()).collect()
     }
 
-    /// Successes a second, and whether the target has fallen behind. Two threads have recorded them.
-    fn outcome(&self, times: &[(f64, f64)]) -> (f64, bool) {
+    /// Two threads have recorded them.
+    fn completions(&self, times: &[(f64, f64)]) -> (Window, Completions) {
         let start = Instant::now();
         let at = |seconds: f64| start + Duration::from_secs_f64(seconds);
         let time = at(self.settle)..at(self.settle + self.measured);
@@ -33,9 +33,15 @@ impl Step {
         }
         let [mut all, other] = threads;
         all.add(other);
+        (window, all)
+    }
+
+    /// Successes a second, and whether the target has fallen behind.
+    fn outcome(&self, times: &[(f64, f64)]) -> (f64, bool) {
+        let (window, all) = self.completions(times);
         let ok = times.iter().filter(|(due, _)| *due >= self.settle).count() as u64;
         let found = all.throughput(&window, ok, Duration::from_secs_f64(self.measured));
-        (ok as f64 / found.seconds, found.has_fallen_behind)
+        (ok as f64 / found.seconds, found.backlog.is_some())
     }
 }
 
@@ -70,6 +76,42 @@ fn an_overloaded_server_is_credited_with_what_it_completes_in_whatever_order() {
         assert_near(step.outcome(&queue(&arrivals, 200.0, |waiting| waiting - 1)), (200.0, true));
         assert_near(step.outcome(&queue(&arrivals, 290.0, |_| 0)), (290.0, true));
         assert_near(step.outcome(&queue(&arrivals, 301.0, |_| 0)), (300.0, false));
+    }
+}
+
+/// In random order, the first arrivals of a heavy overload wait as long as the last.
+#[test]
+fn an_overload_shows_however_short_the_step_and_however_heavy_the_load() {
+    let brief = Step { settle: 0.2, measured: 1.0, is_closed_loop: false };
+    for (step, offered, capacity) in [
+        (&brief, 260, 200.0),
+        (&brief, 295, 200.0),
+        (&brief, 2_000, 200.0),
+        (&SHORT, 60, 20.0),
+        (&USUAL, 50, 5.0),
+    ] {
+        let arrivals = step.arrivals(&format!("stairs:{offered},{offered}"));
+        for seed in 0..30 {
+            let mut random = Random::new(seed, 0);
+            let times = queue(&arrivals, capacity, |waiting| random.below(waiting as u64) as usize);
+            assert!(step.outcome(&times).1, "{offered}/s, seed {seed}");
+        }
+    }
+}
+
+#[test]
+fn requests_that_are_merely_under_way_are_no_backlog() {
+    for schedule in ["stairs:2,2", "stairs:500,500", "ramp:10..500", "ramp:500..10", "poisson:100"] {
+        let arrivals = USUAL.arrivals(schedule);
+        for seed in 0..30 {
+            let mut random = Random::new(seed, 0);
+            let even = delayed(&arrivals, |_| 4.0 * random.share());
+            let long_tailed = delayed(&arrivals, |_| -(1.0 - random.share()).ln());
+            for times in [even, long_tailed] {
+                let ok = times.iter().filter(|(due, _)| *due >= USUAL.settle).count() as u64;
+                assert!(!USUAL.completions(&times).1.has_piled_up(ok), "{schedule}, seed {seed}");
+            }
+        }
     }
 }
 
