@@ -6,7 +6,7 @@ use anyhow::{Context, bail};
 use reports::model::SimulationReport;
 use reports::record::{CaseOutcome, Finding};
 use reports::trend::kind_of_failure;
-use seedstorm::campaign::{SweepOptions, Workers};
+use seedstorm::campaign::{SweepOptions, Workers, still_running};
 use seedstorm::mutants::anchored;
 use std::ffi::OsStr;
 use std::fs::File;
@@ -147,7 +147,7 @@ fn with_system_file(
     {
         return Ok(None);
     }
-    let mut replay = Command::new(std::env::current_exe()?);
+    let mut replay = Command::new(still_running(&std::env::current_exe()?));
     replay.args(["replay", "--file"]).arg(directory.join(file.file_name().unwrap_or_default()));
     if let Workers::Processes { limits, .. } = &options.workers {
         // To the nanosecond, which tells the default from a chosen minute.

@@ -82,6 +82,8 @@ pub use phases::Campaign;
 pub use pool::WorkerSlot;
 use std::time::Duration;
 pub use sweep::{SweepOptions, report, run_all, run_all_counting, sweep, sweep_plans};
+#[doc(hidden)]
+pub use task::still_running;
 pub use task::{Task, Workers};
 pub(crate) use task::{WORKER, slot};
 pub use worker::{serve, serve_tasks};

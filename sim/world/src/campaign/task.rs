@@ -10,7 +10,7 @@ use crate::mutants::MUTANT;
 use crate::scenario::{NO_PAYLOADS, Program, Selection, Target};
 use reports::model::{BuildInfo, SeedResult};
 use serde::{Deserialize, Serialize};
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 use std::process::Command;
 use std::time::Duration;
 
@@ -102,6 +102,18 @@ impl Task {
     }
 }
 
+/// `program`, unless that was this process's own file and an upgrade or a build has replaced it since. The path would
+/// then lead to nothing, or to a release whose histories differ.
+#[doc(hidden)]
+pub fn still_running(program: &Path) -> &Path {
+    let own = std::env::current_exe().unwrap_or_default();
+    // Linux appends this to the name of a file that has been unlinked; see proc_pid_exe(5).
+    let former = own.as_os_str().as_encoded_bytes().strip_suffix(b" (deleted)");
+    let is_gone =
+        former.is_some_and(|former| own == program || former == program.as_os_str().as_encoded_bytes());
+    if is_gone { Path::new("/proc/self/exe") } else { program }
+}
+
 /// Where the tasks of one job run; `None`: on its own thread.
 pub(crate) fn slot(options: &SweepOptions) -> Option<WorkerSlot> {
     slot_with(options, &[])
@@ -112,7 +124,7 @@ pub(super) fn slot_with(options: &SweepOptions, variables: &'static [(&str, &str
     let Workers::Processes { program, limits, mutant } = options.workers.clone() else { return None };
     let Program { target, system_file, surroundings, payloads, .. } = options.scenario.program.clone();
     let start = move || {
-        let mut command = Command::new(&program);
+        let mut command = Command::new(still_running(&program));
         match target {
             Target::Test(name) => command
                 .args(["--exact", name, "--include-ignored", "--nocapture", "--test-threads=1"])

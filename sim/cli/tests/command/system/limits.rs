@@ -2,7 +2,7 @@
 
 use crate::{Outcome, Sandbox};
 use std::io::{BufRead, BufReader};
-use std::process::Stdio;
+use std::process::{Command, Stdio};
 
 const TRUE: &str = "[[invariant]]\nname = 'true'\ncommand = 'true'\n";
 const MIB: u64 = 1 << 20;
@@ -25,6 +25,22 @@ fn large() -> Sandbox {
 fn test_within(sandbox: &Sandbox, memory_mib: &str, more: &[&str]) -> Outcome {
     let mut command = sandbox.command(&["test", "--faults", "calm", "--no-shrink", "--out", "out"]);
     Outcome::of(command.args(more).env("SEEDSTORM_MEMORY_MIB", memory_mib))
+}
+
+#[test]
+fn a_campaign_outlives_an_upgrade_of_its_command() {
+    let sandbox = Sandbox::new();
+    let machine = "[[machine]]\nname = 'idle'\ncommand = ['/bin/sleep', '100']\n";
+    sandbox.write("seedstorm.toml", format!("faults = {{ kinds = [], duration = '1s' }}\n{machine}{TRUE}"));
+    // Beside the build, since a hard link cannot cross file systems.
+    let directory = tempfile::tempdir_in(env!("CARGO_TARGET_TMPDIR")).unwrap();
+    let installed = directory.path().join("seedstorm");
+    std::fs::hard_link(env!("CARGO_BIN_EXE_seedstorm"), &installed).unwrap();
+    let upgrade =
+        r#"exec 3<"$0" && /bin/rm "$0" && echo broken >"$0" && exec /proc/self/fd/3 test --seeds 1"#;
+    let mut command = Command::new("/bin/sh");
+    command.args(["-c", upgrade]).arg(installed).current_dir(sandbox.path("")).env_clear();
+    Outcome::of(command.stdin(Stdio::null())).exits_with(0);
 }
 
 #[test]
