@@ -3,7 +3,7 @@
 
 use super::chance::have_the_same_statuses;
 use super::references::MaskSource;
-use super::{Asked, Damage, Judge, Seen, is_stored};
+use super::{Asked, Damage, Judge, Seen, is_stored, is_within};
 use crate::scene::{Depth, Request, Scene, Variation};
 use crate::state::{Change, REPEATED, Row, is_empty_value};
 use seedstorm_protocols::pattern::has_digit;
@@ -40,10 +40,7 @@ impl Judge<'_> {
         let usual = Scene::reference(&damage.order, Depth::Shown);
         let restarted = |salt| self.see(&usual.varied(Variation::RestartedBefore(salt)));
         let drawn = self.difference(restarted(1)?, restarted(2)?, Depth::Shown)?;
-        changes.retain(|change| {
-            let own = drawn.iter().filter(|it| it.location == change.location);
-            !change.columns().is_subset(&own.flat_map(Change::columns).collect())
-        });
+        changes.retain(|change| !is_within(change, &drawn));
         Ok(changes)
     }
 

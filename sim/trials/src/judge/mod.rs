@@ -138,6 +138,12 @@ fn overlaps(one: &Change, other: &Change) -> bool {
     one.location == other.location && (own.is_empty() || others.is_empty() || !own.is_disjoint(&others))
 }
 
+/// Whether the `others` have every column of the `change`.
+fn is_within(change: &Change, others: &[Change]) -> bool {
+    let beside = others.iter().filter(|it| it.location == change.location);
+    change.columns().is_subset(&beside.flat_map(Change::columns).collect())
+}
+
 /// The orderly restart that takes from memory what the fault of a scene does.
 fn restart_in(scene: &Scene) -> Option<Variation> {
     match scene.kind {

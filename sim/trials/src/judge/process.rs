@@ -4,16 +4,12 @@
 
 use super::chance::have_the_same_statuses;
 use super::references::MaskSource;
-use super::{Asked, Damage, Judge, Seen, is_shown, overlaps};
+use super::{Asked, Damage, Judge, Seen, is_shown, is_within, overlaps};
 use crate::scene::{Depth, Order, Request, Scene, Variation};
 use crate::state::Change;
 
-fn is_among(changes: &[Change], change: &Change) -> bool {
-    changes.iter().any(|other| overlaps(change, other))
-}
-
 fn is_touched(damage: &Damage, changes: &[Change]) -> bool {
-    damage.changes.iter().any(|change| is_among(changes, change))
+    damage.changes.iter().any(|change| changes.iter().any(|other| overlaps(change, other)))
 }
 
 fn differ_only_in_digits(values: [&str; 2]) -> bool {
@@ -36,23 +32,23 @@ impl Judge<'_> {
         damage: Damage,
     ) -> Asked<Damage> {
         let read = damage.changes.iter().find_map(|change| self.rehearsal().read_of(change));
-        let runs = |order: &[Request]| {
-            let run = |count| {
-                self.see(&Scene::reference(order, Depth::Shown).varied(Variation::AfterReads { read, count }))
-            };
-            Ok([run(1)?, run(2)?])
+        let run = |order: &[Request], count| {
+            self.see(&Scene::reference(order, Depth::Shown).varied(Variation::AfterReads { read, count }))
         };
+        let runs = |order: &[Request]| Ok([run(order, 1)?, run(order, 2)?]);
         let touches_the_damage = |[once, twice]: [Seen<'_>; 2]| {
             let mut changes = self.difference(once, twice, Depth::Shown)?;
             changes.retain(Change::is_in_values);
             Ok(is_touched(&damage, &changes))
         };
         let counted = runs(&damage.order)?;
-        // Reads may advance data too: a credit that each one costs, or a total of views that the step adds to.
+        // Reads may advance data too: a credit that each one costs, or a total of views that the step adds to. The number
+        // of a request looks like such a total, but it is the same if a read takes the place of the first request.
+        let instead_of_the_first = || Ok([counted[0], run(damage.order.get(1..).unwrap_or_default(), 2)?]);
         if !have_the_same_statuses(counted)
             || !touches_the_damage(counted)?
             || touches_the_damage(runs(&[])?)?
-            || self.are_sums(&damage)?
+            || self.are_sums(&damage)? && touches_the_damage(instead_of_the_first()?)?
         {
             return Ok(damage);
         }
@@ -105,7 +101,7 @@ impl Judge<'_> {
         for run in [restarted, self.see(&after_another_visit(order, 1))?] {
             let mut changed = self.difference(run, usual, Depth::Shown)?;
             changed.retain(Change::is_in_values);
-            if !damage.changes.iter().all(|change| is_among(&changed, change)) {
+            if !damage.changes.iter().all(|change| is_within(change, &changed)) {
                 return Ok(false);
             }
         }

@@ -1,6 +1,8 @@
 //! `kind = "flows"`, on the shop of `tests/flows` with SQLite.
 
 mod agents;
+#[cfg(feature = "second-tier")]
+mod counts;
 mod draws;
 #[cfg(feature = "second-tier")]
 mod exact;
