@@ -67,3 +67,9 @@ fn a_step_does_not_pay_for_the_backlog_of_the_one_before() {
 fn the_search_ends_and_says_so_if_the_target_never_recovers() {
     assert_eq!(search(10..u64::MAX), (vec![(100.0, 10), (200.0, 0), (200.0, 0)], true));
 }
+
+#[test]
+fn a_search_that_goes_down_does_not_pay_for_the_backlog_of_its_first_rate() {
+    let (steps, is_unrecovered) = search(0..14);
+    assert_eq!((&steps[..2], is_unrecovered), (&[(100.0, 0), (100.0, 10)][..], false), "{steps:?}");
+}

@@ -37,4 +37,4 @@ pub(crate) use rows::Kind;
 pub use slo::Slo;
 pub(crate) use slo::{Measured, breach};
 pub(crate) use tally::{RequestTally, SeriesTally, StepTally, VALUES, values};
-pub(crate) use throughput::Window;
+pub(crate) use throughput::{Throughput, Window};

@@ -77,8 +77,8 @@ pub fn judge(facts: &StepFacts) -> Verdict {
 pub(crate) struct Findings {
     /// Each limit that was broken.
     pub(crate) breaches: Vec<String>,
-    /// If the target has not kept up: how that shows, and the rate at which it completed arrivals.
-    pub(crate) behind: Option<(Backlog, f64)>,
+    /// `None` if the target has kept up.
+    pub(crate) behind: Option<Behind>,
     /// Failures of requests that have an error limit of their own.
     pub(crate) limited_failures: u64,
     /// Arrivals for which the generator had no socket.
@@ -87,6 +87,29 @@ pub(crate) struct Findings {
     pub(crate) users_wanted: Option<usize>,
     /// The step gets a verdict even if the generator was late.
     pub(crate) allows_late: bool,
+}
+
+/// A target that has not kept up.
+pub(crate) struct Behind {
+    pub(crate) backlog: Backlog,
+    /// The rate at which it completed requests.
+    pub(crate) rps: f64,
+    /// Their name, if it shows only in those.
+    pub(crate) request: Option<String>,
+}
+
+impl Behind {
+    fn reason(&self) -> String {
+        let advice = match self.backlog {
+            Backlog::Queue => "",
+            Backlog::QueueOrBatches => {
+                " (if its latency merely follows the rate, a constant --rps will pass)"
+            }
+            Backlog::Unsettled => " (if it is merely slow, make --settle longer than its latencies)",
+        };
+        let request = self.request.as_ref().map(|name| format!(" of {name}")).unwrap_or_default();
+        format!("the target completed only {:.1}/s{request}, so its backlog kept growing{advice}", self.rps)
+    }
 }
 
 /// [`judge`], with the limits checked already.
@@ -187,13 +210,7 @@ fn target_miss(facts: &StepFacts, findings: Findings, is_generator_late: bool) -
             share(facts.sent_on_time, facts.offered)
         ));
     }
-    if let Some((backlog, rps)) = findings.behind {
-        let advice = match backlog {
-            Backlog::Queue => "",
-            Backlog::Unsettled => " (if it is merely slow, make --settle longer than its latencies)",
-        };
-        reasons.push(format!("the target completed only {rps:.1}/s, so its backlog kept growing{advice}"));
-    }
+    reasons.extend(findings.behind.as_ref().map(Behind::reason));
     if facts.ok + findings.limited_failures < facts.offered && !facts.slo.limits_errors() {
         let failed = facts.offered - facts.ok;
         let why = facts
@@ -257,8 +274,15 @@ mod tests {
 
     #[test]
     fn a_target_that_answers_everything_ever_later_has_missed_the_step() {
-        let behind =
-            |backlog| judge_with(&good(), Findings { behind: Some((backlog, 200.0)), ..Findings::default() });
+        let behind = |backlog| {
+            judge_with(
+                &good(),
+                Findings {
+                    behind: Some(Behind { backlog, rps: 200.0, request: None }),
+                    ..Findings::default()
+                },
+            )
+        };
         assert!(behind(Backlog::Unsettled).missed.is_some_and(|reason| reason.contains("--settle")));
         let verdict = behind(Backlog::Queue);
         let reason = "the target completed only 200.0/s, so its backlog kept growing";

@@ -71,6 +71,7 @@ impl StepTally {
             all.ok += one.ok;
             add_failures(&mut all.failures, one.failures);
             all.intended.add(&one.intended);
+            all.completions.add(one.completions);
             if let Some(events) = one.events {
                 all.events().iter_mut().zip(&*events).for_each(|(all, one)| add(all, one));
             }
@@ -90,6 +91,8 @@ pub(crate) struct RequestTally {
     /// Of the first failure of each class.
     pub(crate) reasons: BTreeMap<Failure, String>,
     pub(crate) intended: Waits,
+    /// Empty if the load has only one kind of request.
+    pub(crate) completions: Completions,
     /// The times to a first server-sent event, and the gaps between events.
     pub(crate) events: Option<Box<[Latencies; 2]>>,
 }

@@ -3,8 +3,8 @@
 use crate::connection::Failure;
 use crate::generator::Paced;
 use crate::measurement::latency::{Latencies, summary, to_text};
-use crate::measurement::step::{Findings, StepFacts, judge_with, lateness};
-use crate::measurement::{Measured, RequestTally, StepTally, Window, breach};
+use crate::measurement::step::{Behind, Findings, StepFacts, judge_with, lateness};
+use crate::measurement::{Measured, RequestTally, StepTally, Throughput, Window, breach};
 use crate::options::Plan;
 use crate::os;
 use reports::histograms::ExactLatencies;
@@ -78,7 +78,7 @@ pub(super) fn conclude_step(
     let limited = breakdown.requests.iter().filter(|request| plan.slo.limits_errors_of(&request.name));
     let findings = Findings {
         breaches: breakdown.limits.iter().filter_map(breach).collect(),
-        behind: throughput.backlog.map(|backlog| (backlog, step.ok as f64 / throughput.seconds)),
+        behind: behind(&tally, &around),
         limited_failures: limited.map(|request| request.sent.saturating_sub(request.ok)).sum(),
         out_of_sockets: failures.get(&Failure::OutOfSockets).copied().unwrap_or_default(),
         users_wanted: (around.users < plan.users).then_some(plan.users),
@@ -89,6 +89,18 @@ pub(super) fn conclude_step(
     breakdown.generator_late = lateness(&facts).filter(|_| verdict.validity == Validity::Valid);
     (step.validity, step.carried, step.missed) = (verdict.validity, verdict.carried, verdict.missed);
     (step, breakdown)
+}
+
+/// Of all arrivals, or else of the first request with a queue of its own.
+fn behind(tally: &StepTally, Surroundings { window, measured, names, .. }: &Surroundings) -> Option<Behind> {
+    let of = |Throughput { seconds, backlog }, ok: u64, request: Option<&String>| {
+        Some(Behind { backlog: backlog?, rps: ok as f64 / seconds, request: request.cloned() })
+    };
+    let of_a_request = |(one, name): (&RequestTally, _)| {
+        of(one.completions.throughput_of_a_part(window, one.ok, *measured), one.ok, Some(name))
+    };
+    of(tally.completions.throughput(window, tally.ok, *measured), tally.ok, None)
+        .or_else(|| tally.requests.iter().zip(names).find_map(of_a_request))
 }
 
 fn facts(plan: &Plan, step: &LoadStep, late_all_busy: u64, around: &Surroundings) -> StepFacts {

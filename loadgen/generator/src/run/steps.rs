@@ -28,6 +28,8 @@ const NAP: Duration = Duration::from_millis(50);
 const DRAIN: Duration = Duration::from_secs(1);
 /// So that a search ends on a target that never recovers from an overload.
 const RECOVERY_STEPS_MAX: usize = 10;
+/// The rate of those steps as long as none has been sustained.
+const LEAST_RECOVERY_RPS: f64 = 1.0;
 pub(super) const SECOND: Duration = Duration::from_secs(1);
 
 /// What makes tickets, and what counts them.
@@ -96,8 +98,7 @@ impl<'a> Load<'a> {
             let schedule = self.plan.schedule(rate);
             let shown = if self.plan.options.concurrency.is_some() { 0.0 } else { rate };
             let length = if self.plan.ends_by_count() { Duration::ZERO } else { schedule.length() };
-            let unrecovered =
-                self.let_the_target_recover(&results.load.steps, &mut number, climb.steps() + 1)?;
+            let unrecovered = self.let_the_target_recover(&results, &mut number, climb.steps() + 1)?;
             if let Some(overload) = results.breakdowns.last_mut() {
                 overload.unrecovered = unrecovered;
             }
@@ -131,10 +132,11 @@ impl<'a> Load<'a> {
     /// Those steps have their `number`, but no place in the report. Gives a note if the target does not recover.
     fn let_the_target_recover(
         &mut self,
-        steps: &[LoadStep],
+        LoadResults { load, breakdowns, .. }: &LoadResults,
         number: &mut usize,
         planned: usize,
     ) -> Result<Option<String>, LoadError> {
+        let steps = &load.steps;
         // By its class and not by its latency, since a driver has a timeout of its own.
         let timeout = Failure::Timeout.to_string();
         let has_timed_out =
@@ -144,7 +146,12 @@ impl<'a> Load<'a> {
         }
         self.watch_until(Instant::now() + self.plan.request_timeout)?;
         let sustained = steps.iter().filter(|step| step.carried).map(|step| step.target_rps);
-        let Some(rate) = sustained.min_by(f64::total_cmp) else { return Ok(None) };
+        let sustained = sustained.min_by(f64::total_cmp);
+        // A target that has never worked gets only one such chance.
+        if sustained.is_none() && breakdowns.iter().any(|it| it.unrecovered.is_some()) {
+            return Ok(None);
+        }
+        let rate = sustained.unwrap_or(LEAST_RECOVERY_RPS);
         let schedule = self.plan.schedule(rate);
         for _ in 0..RECOVERY_STEPS_MAX {
             self.progress.step_started(steps.len(), planned, rate, schedule.length());
@@ -154,9 +161,9 @@ impl<'a> Load<'a> {
                 return Ok(None);
             }
         }
+        let before = if sustained.is_some() { ", which had been sustained before" } else { "" };
         let note = format!(
-            "After an overload, requests still timed out at {rate}/s, which had been sustained before. The knee may be \
-             too low."
+            "After an overload, requests still timed out at {rate}/s{before}. The knee may be too low."
         );
         self.progress.note(&note);
         Ok(Some(note))
@@ -172,7 +179,7 @@ impl<'a> Load<'a> {
         let start = self.start_of(number, schedule);
         self.measured = start + schedule.settle()..start + schedule.length();
         let is_closed_loop = self.plan.options.concurrency.is_some();
-        let window = Window { time: self.measured.clone(), is_closed_loop };
+        let window = Window { time: self.measured.clone(), is_closed_loop, is_even: schedule.is_even() };
         self.recorder.open_step(&window);
         self.emission.is_cut_short.store(false, Ordering::Relaxed);
         // Without a warm-up, the first requests would be out before this thread wakes.

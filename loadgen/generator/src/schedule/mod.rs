@@ -99,6 +99,11 @@ impl Schedule {
         Box::new(arrivals.take(self.most.map_or(usize::MAX, |most| most as usize)))
     }
 
+    /// Whether all gaps between arrivals are equal.
+    pub(crate) fn is_even(&self) -> bool {
+        matches!(self.shape, Shape::Constant(_)) && self.poisson.is_none()
+    }
+
     /// Length of the settle window.
     pub fn settle(&self) -> Duration {
         self.settle

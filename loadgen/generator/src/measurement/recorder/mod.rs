@@ -59,6 +59,13 @@ impl Shard {
         self.step.completions.record(window, due..end);
     }
 
+    /// One request of such an arrival has succeeded. It counts from when the arrival was `due`.
+    fn completed_request(&mut self, row: usize, due: Instant, took: Duration) {
+        if let Some(window) = &self.window {
+            self.step.request(row).completions.record(window, due..due + took);
+        }
+    }
+
     /// Enters what was gathered into the histograms.
     fn enter(&mut self) {
         for latency in self.gathered.drain(..) {
@@ -177,6 +184,9 @@ impl Recorder {
         }
         let mut shard = self.shard();
         shard.second.request(row).note(answer.latency(), result.is_ok());
+        if result.is_ok() && self.series.len() != 1 && !self.is_closed(ticket) {
+            shard.completed_request(row, ticket.due, answer.latency());
+        }
         if !self.counts(ticket) {
             return;
         }

@@ -109,7 +109,7 @@ fn an_arrival_takes_as_long_as_its_requests_without_the_pauses() {
 fn the_pauses_of_a_flow_lower_the_rate_of_a_closed_loop_only() {
     for (is_closed_loop, seconds) in [(true, 2.0), (false, 1.0)] {
         let (recorder, due) = (recorder(1, &["a"]), Instant::now());
-        let window = Window { time: due..due + 1_000 * MS, is_closed_loop };
+        let window = Window { time: due..due + 1_000 * MS, is_closed_loop, is_even: true };
         recorder.open_step(&window);
         let mut arrival = Arrival::new(&recorder, ticket(0, true, due), true);
         for sent in [due, due + 1_999 * MS] {

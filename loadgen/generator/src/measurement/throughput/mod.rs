@@ -16,12 +16,18 @@ const SIGNIFICANT: f64 = 3.0;
 const LEAST_BACKLOG: f64 = 2.0;
 /// Share of the second half's arrivals that may pile up, since the long tail of a slow target is still filling then.
 const TAIL_SHARE: f64 = 0.1;
+/// Like [`TOLERANCE`], for the requests of one name in a mix. They are fewer, and each name is a chance of a false alarm.
+const TOLERANCE_OF_A_PART: f64 = 0.1;
+/// Fewer latencies say too little about their spread.
+const LEAST_LATENCIES: f64 = 5.0;
 
 /// The measured part of a step, as it was planned.
 #[derive(Clone, Debug)]
 pub(crate) struct Window {
     pub(crate) time: Range<Instant>,
     pub(crate) is_closed_loop: bool,
+    /// The arrivals are evenly spaced.
+    pub(crate) is_even: bool,
 }
 
 /// When the successes of a step ended.
@@ -39,8 +45,6 @@ pub(crate) struct Completions {
     /// Those that were under way in the middle of the window, and at its end.
     open_in_the_middle: u64,
     open_at_the_end: u64,
-    /// Those that were due in the quarter before the middle.
-    due_before_the_middle: u64,
 }
 
 /// What a step's successes amount to.
@@ -57,6 +61,8 @@ pub(crate) struct Throughput {
 pub(crate) enum Backlog {
     /// The latencies have changed as those of a growing queue do.
     Queue,
+    /// The same under a changing rate. A target that works in batches looks like that too.
+    QueueOrBatches,
     /// Requests were still piling up at the end. A target that is slower than the step is long looks the same.
     Unsettled,
 }
@@ -77,8 +83,6 @@ impl Completions {
         if due < window.start + quarter {
             self.early.add(Moments::of(latency));
             self.has_starved |= end >= window.end;
-        } else if due < middle {
-            self.due_before_the_middle += 1;
         } else if due + quarter >= window.end {
             self.late.add(Moments::of(latency));
         }
@@ -92,7 +96,6 @@ impl Completions {
         self.has_starved |= other.has_starved;
         self.open_in_the_middle += other.open_in_the_middle;
         self.open_at_the_end += other.open_at_the_end;
-        self.due_before_the_middle += other.due_before_the_middle;
     }
 
     fn cover(&mut self, more: Range<Instant>) {
@@ -119,24 +122,30 @@ impl Completions {
             return Throughput { seconds: measured, backlog: None };
         }
         let has_backlog = !window.is_closed_loop && ok as f64 * (1.0 - measured / seconds) >= LEAST_BACKLOG;
-        let backlog = if self.shows_a_growing_queue(measured) {
-            Some(Backlog::Queue)
-        } else {
-            self.has_piled_up(ok).then_some(Backlog::Unsettled)
+        let backlog = match (self.shows_a_growing_queue(measured), window.is_even) {
+            (true, true) => Some(Backlog::Queue),
+            (true, false) => Some(Backlog::QueueOrBatches),
+            (false, is_even) => (is_even && self.has_piled_up(ok)).then_some(Backlog::Unsettled),
         };
         Throughput { seconds, backlog: backlog.filter(|_| has_backlog) }
     }
 
+    /// [`Self::throughput`] of the requests of one name in a mix, whose queue the total may not show.
+    pub(crate) fn throughput_of_a_part(&self, window: &Window, ok: u64, measured: Duration) -> Throughput {
+        let Throughput { seconds, backlog } = self.throughput(window, ok, measured);
+        let is_clear = seconds > measured.as_secs_f64() * (1.0 + TOLERANCE_OF_A_PART)
+            && self.early.count.min(self.late.count) >= LEAST_LATENCIES;
+        // The arrivals of a part are not evenly spaced, so only its latencies count.
+        Throughput { seconds, backlog: backlog.filter(|it| is_clear && *it != Backlog::Unsettled) }
+    }
+
     /// More requests were under way at the end than in the middle. Unlike the latencies, this does not depend on the
-    /// order in which the target serves them.
+    /// order in which the target serves them. It does depend on the rate just before, so the arrivals must be even.
     fn has_piled_up(&self, ok: u64) -> bool {
-        // By Little's law, the number grows with the rate of a rising schedule.
-        let rise = (self.late.count / self.due_before_the_middle.max(1) as f64).max(1.0);
-        let expected = self.open_in_the_middle as f64 * rise;
-        let found = self.open_at_the_end as f64;
-        // With evenly spaced arrivals, such a count varies at most about half as much as a Poisson count.
-        let error = ((expected + found) / 2.0).sqrt();
-        found - expected > (SIGNIFICANT * error).max(TAIL_SHARE * ok as f64 / 2.0)
+        let (before, after) = (self.open_in_the_middle as f64, self.open_at_the_end as f64);
+        // Such a count then has at most about half the variance of a Poisson count.
+        let error = ((before + after) / 2.0).sqrt();
+        after - before > (SIGNIFICANT * error).max(TAIL_SHARE * ok as f64 / 2.0)
     }
 
     /// Later arrivals wait longer, or earlier ones if the target serves the newest first.

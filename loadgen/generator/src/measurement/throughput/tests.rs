@@ -9,10 +9,12 @@ struct Step {
     settle: f64,
     measured: f64,
     is_closed_loop: bool,
+    is_even: bool,
 }
 
-const USUAL: Step = Step { settle: 1.5, measured: 10.0, is_closed_loop: false };
-const SHORT: Step = Step { settle: 0.0, measured: 3.0, is_closed_loop: false };
+const USUAL: Step = Step { settle: 1.5, measured: 10.0, is_closed_loop: false, is_even: true };
+const SHORT: Step = Step { settle: 0.0, measured: 3.0, ..USUAL };
+const CHANGING: Step = Step { is_even: false, ..USUAL };
 
 impl Step {
     fn arrivals(&self, schedule: &str) -> Vec<f64> {
@@ -26,7 +28,7 @@ impl Step {
         let start = Instant::now();
         let at = |seconds: f64| start + Duration::from_secs_f64(seconds);
         let time = at(self.settle)..at(self.settle + self.measured);
-        let window = Window { time, is_closed_loop: self.is_closed_loop };
+        let window = Window { time, is_closed_loop: self.is_closed_loop, is_even: self.is_even };
         let mut threads = [Completions::default(), Completions::default()];
         for (number, (due, end)) in times.iter().enumerate() {
             threads[number % 2].record(&window, at(*due)..at(*end));
@@ -82,7 +84,7 @@ fn an_overloaded_server_is_credited_with_what_it_completes_in_whatever_order() {
 /// In random order, the first arrivals of a heavy overload wait as long as the last.
 #[test]
 fn an_overload_shows_however_short_the_step_and_however_heavy_the_load() {
-    let brief = Step { settle: 0.2, measured: 1.0, is_closed_loop: false };
+    let brief = Step { settle: 0.2, measured: 1.0, ..USUAL };
     for (step, offered, capacity) in [
         (&brief, 260, 200.0),
         (&brief, 295, 200.0),
@@ -101,23 +103,48 @@ fn an_overload_shows_however_short_the_step_and_however_heavy_the_load() {
 
 #[test]
 fn requests_that_are_merely_under_way_are_no_backlog() {
-    for schedule in ["stairs:2,2", "stairs:500,500", "ramp:10..500", "ramp:500..10", "poisson:100"] {
-        let arrivals = USUAL.arrivals(schedule);
+    let even = ["stairs:20,20", "stairs:500,500"].map(|it| (USUAL, it));
+    let changing = ["ramp:10..500", "sine:20..300,every=4s", "spike:50..300,at=9s,for=1s", "poisson:100"];
+    let mut alarms = Vec::new();
+    for (step, schedule) in even.into_iter().chain(changing.map(|it| (CHANGING, it))) {
+        let arrivals = step.arrivals(schedule);
         for seed in 0..30 {
             let mut random = Random::new(seed, 0);
-            let even = delayed(&arrivals, |_| 4.0 * random.share());
+            let spread = delayed(&arrivals, |_| 4.0 * random.share());
             let long_tailed = delayed(&arrivals, |_| -(1.0 - random.share()).ln());
-            for times in [even, long_tailed] {
-                let ok = times.iter().filter(|(due, _)| *due >= USUAL.settle).count() as u64;
-                assert!(!USUAL.completions(&times).1.has_piled_up(ok), "{schedule}, seed {seed}");
-            }
+            alarms.extend(
+                [spread, long_tailed].iter().filter(|it| step.outcome(it).1).map(|_| (schedule, seed)),
+            );
         }
+    }
+    // Chance exceeds three standard errors once in 740 times, and these are 360.
+    assert!(alarms.len() <= 2, "{alarms:?}");
+}
+
+#[test]
+fn a_rare_request_is_behind_if_it_queues_and_not_if_it_is_slow() {
+    let is_behind = |times: &[(f64, f64)]| {
+        let (window, all) = USUAL.completions(times);
+        let ok = times.iter().filter(|(due, _)| *due >= USUAL.settle).count() as u64;
+        all.throughput_of_a_part(&window, ok, Duration::from_secs(10)).backlog.is_some()
+    };
+    for (schedule, capacity) in [("stairs:10,10", 7.8), ("stairs:3,3", 1.2)] {
+        assert!(is_behind(&queue(&USUAL.arrivals(schedule), capacity, |_| 0)), "{schedule}");
+    }
+    for (schedule, seed) in
+        ["poisson:1", "poisson:10"].iter().flat_map(|it| (0..100).map(move |seed| (it, seed)))
+    {
+        let mut random = Random::new(seed, 0);
+        assert!(
+            !is_behind(&delayed(&USUAL.arrivals(schedule), |_| 2.0 * random.share())),
+            "{schedule}, {seed}"
+        );
     }
 }
 
 #[test]
 fn a_schedule_is_missed_if_its_backlog_remains() {
-    let is_behind = |schedule| USUAL.outcome(&queue(&USUAL.arrivals(schedule), 200.0, |_| 0)).1;
+    let is_behind = |schedule| CHANGING.outcome(&queue(&USUAL.arrivals(schedule), 200.0, |_| 0)).1;
     assert!(is_behind("ramp:100..300") && is_behind("stairs:50,100,300") && is_behind("poisson:250"));
     assert!(!is_behind("ramp:10..199") && !is_behind("spike:50..400,at=2s,for=1s"));
 }
@@ -127,7 +154,8 @@ fn a_slow_server_that_keeps_up_is_not_behind() {
     for step in [USUAL, SHORT] {
         let arrivals = step.arrivals("stairs:50,50");
         assert_near(step.outcome(&delayed(&arrivals, |_| 4.0)), (50.0, false));
-        assert!(!step.outcome(&delayed(&step.arrivals("ramp:10..500"), |_| 1.0)).1);
+        let changing = Step { is_even: false, ..step };
+        assert!(!changing.outcome(&delayed(&step.arrivals("ramp:10..500"), |_| 1.0)).1);
         for seed in 0..100 {
             let mut random = Random::new(seed, 0);
             assert!(!step.outcome(&delayed(&arrivals, |_| 2.0 * random.share())).1, "seed {seed}");
@@ -161,7 +189,7 @@ fn what_ended_after_a_step_was_cut_short_does_not_raise_its_rate() {
     let start = Instant::now();
     let at = |ms: u64| start + Duration::from_millis(ms);
     let (window, mut all) =
-        (Window { time: at(0)..at(10_000), is_closed_loop: false }, Completions::default());
+        (Window { time: at(0)..at(10_000), is_closed_loop: false, is_even: true }, Completions::default());
     (0..300).for_each(|number| all.record(&window, at(number * 10 / 3)..at((number + 1) * 5)));
     assert_eq!(all.throughput(&window, 300, Duration::from_secs(1)).seconds, 1.495);
     assert_eq!(Completions::default().throughput(&window, 0, Duration::from_secs(1)).seconds, 1.0);
