@@ -46,8 +46,9 @@ fn row(Difference { place, row, column, expected, found }: &Difference) -> Marku
     let value = |value: &Option<String>| match value {
         Some(value) if !column.is_empty() => html! { code { (value) } },
         Some(_) if row.is_empty() => html! { "one more" },
-        Some(_) => html! { code { (row) } },
-        None => html! { span.remark { "none" } },
+        Some(_) => html! { "one more: " code { (row) } },
+        None if found.is_none() => html! { span.remark { "missing" } },
+        None => html! { span.remark { "no further one" } },
     };
     html! {
         tr {

@@ -23,6 +23,13 @@ const SIMULATION: Terms = &[
     ),
 ];
 
+const TRIALS: Terms = &[
+    ("step", "One request of the recorded visit."),
+    ("trial", "The test of one step with one kind of fault. Each trial has a seed."),
+    ("injection point", "The statement or the change of a file at which a trial injects its fault."),
+    ("cause", "The failures that seem to come from one bug."),
+];
+
 const INCONCLUSIVE: Terms = &[(
     "INCONCLUSIVE",
     "Every seed passed, but an expected fault never took effect, no operation succeeded, or a coverage point was never reached, so that part is untested.",
@@ -78,6 +85,7 @@ pub(super) fn section(report: &Report) -> Markup {
     let groups = [
         (true, VERDICTS),
         (report.simulation.is_some(), SIMULATION),
+        (report.simulation.as_ref().is_some_and(|it| !it.record().grid.is_empty()), TRIALS),
         (!campaign.missing.is_empty(), INCONCLUSIVE),
         (!campaign.states.is_empty(), COVERAGE),
         (campaign.all_operations() > 0, OPERATIONS),

@@ -77,7 +77,7 @@ pub(super) fn answer(question: &str, label: &str, tone: Tone, word: &str, senten
         section class={ "verdict " (tone.class()) } aria-label=(label) {
             div.question { (question) }
             div.word { (sign(tone)) span { (word) } }
-            p { (sentence) }
+            p { (prose(sentence)) }
         }
     }
 }
@@ -124,5 +124,5 @@ pub(super) fn table(titles: &[&str], rows: &Markup) -> Markup {
 
 /// A command to copy, below its label; nothing if there is none. One click selects it; the script adds a button.
 pub(super) fn command(label: &str, text: &str) -> Markup {
-    html! { @if !text.is_empty() { p.label { (label) } div.command { code { (text) } } } }
+    html! { @if !text.is_empty() { p.label { (prose(label)) } div.command { code { (text) } } } }
 }

@@ -51,7 +51,8 @@ pub(super) fn section(
 fn remarks(simulation: &SimulationReport) -> Markup {
     let (remarks, digest) = (simulation.remarks(), simulation.digest());
     let tone = |is_warning| sign(if is_warning { Tone::Warn } else { Tone::Quiet });
-    let notes = html! { @for remark in &remarks { li { (tone(remark.is_warning)) span { (remark.text) } } } };
+    let notes =
+        html! { @for remark in &remarks { li { (tone(remark.is_warning)) span { (prose(&remark.text)) } } } };
     let Some(Digest { briefs, rest }) = digest.filter(|it| !it.briefs.is_empty() || it.rest.is_some()) else {
         return html! { @if !remarks.is_empty() { div.panel id="notes" { h3 { "Notes" } ul.notes { (notes) } } } };
     };
@@ -71,7 +72,7 @@ fn remarks(simulation: &SimulationReport) -> Markup {
                     summary { "All of them, with " (rest) }
                     ul.notes {
                         @for seen in simulation.warnings() {
-                            li { (tone(true)) div { (seen.text()) (command("Replay", seen.seed.map_or("", |it| &it.replay))) } }
+                            li { (tone(true)) div { (prose(&seen.text())) (command("Replay", seen.seed.map_or("", |it| &it.replay))) } }
                         }
                         (notes)
                     }

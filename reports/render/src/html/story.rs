@@ -1,5 +1,6 @@
 //! The lines of a story, as the page of a report and the page of a run show them.
 
+use super::parts::prose;
 use crate::format::duration;
 use crate::story::{Line, Story, Tone};
 use crate::story_text::time;
@@ -12,7 +13,7 @@ const LONG_GAP_NS: u64 = 5_000_000_000;
 pub(super) fn story(story: &Story, page: Option<&str>) -> Markup {
     html! {
         (list(&story.lines, page, true))
-        @for note in &story.notes { p.story-note { (note) } }
+        @for note in &story.notes { p.story-note { (prose(note)) } }
     }
 }
 
@@ -35,7 +36,7 @@ fn list(lines: &[Line], page: Option<&str>, is_numbered: bool) -> Markup {
                             @if is_numbered { span.number { (place + 1) } " " }
                             span.when { (time(line.at_ns)) } " "
                             span.who { (line.who) } " "
-                            span.what { (line.text) }
+                            span.what { @if line.tone == Tone::Violation { (prose(&line.text)) } @else { (line.text) } }
                         }
                     }
                 }

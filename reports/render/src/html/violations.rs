@@ -101,7 +101,7 @@ fn card(
                 p.label { "What happened" @if seed.smallest.is_some() { " in the minimized run" } }
                 (story::story(&told, told.page.as_deref().and_then(|page| timeline::beside(page, exists))))
             }
-            @for text in cause.circumstances() { p.remark { (text) } }
+            @for text in cause.circumstances() { p.remark { (prose(&text)) } }
             @if let Some(embedded) = embedded { (embedded.frame()) }
             (timeline::faults(seed))
             @if let Some(case) = &seed.smallest {
