@@ -96,6 +96,10 @@ pub trait Lab {
     fn second_account(&self) -> Vec<(String, String)>;
     /// The text without secrets.
     fn hide(&self, text: &str) -> String;
+    /// The text with paths as the user knows them. It is not for what a case or a `[[known]]` entry may hold.
+    fn with_plain_paths(&self, text: &str) -> String {
+        text.to_owned()
+    }
     /// The time of the simulation.
     fn now_ns(&self) -> u64;
     /// The time of its calendar.

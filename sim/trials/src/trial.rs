@@ -218,7 +218,8 @@ impl<'a, L: Lab> Trial<'a, L> {
     ) -> Result<Ending, L::Halt> {
         let (lab, setting, spec) = (self.player.lab, self.setting, self.spec);
         let hide = |text: &str| lab.hide(text);
-        let wording = Wording { setting, kind: spec.kind, hide: &hide };
+        let wording =
+            Wording { setting, kind: spec.kind, hide: &hide, plain_paths: &|it| lab.with_plain_paths(it) };
         let scenes = match answer(&self.player, &mut self.observations, |seen| {
             spec.scenes(setting, seen, &hide)
         })
@@ -406,7 +407,8 @@ impl Recording {
     pub fn findings(self) -> Option<Vec<Finding>> {
         let (Recording(setting, spec, played), mut observations) = (self, Observations::default());
         played.into_iter().for_each(|(scene, seen)| observations.add(scene, seen));
-        let wording = Wording { setting: &setting, kind: spec.kind, hide: &str::to_owned };
+        let wording =
+            Wording { setting: &setting, kind: spec.kind, hide: &str::to_owned, plain_paths: &str::to_owned };
         let ((scenes, mut memory), mut findings) =
             (spec.scenes(&setting, &observations, wording.hide).ok()?, Vec::new());
         for named in scenes {

@@ -120,6 +120,14 @@ impl Places {
         moved(text, &self.moves)
     }
 
+    /// A message in which the paths of a machine are relative to the system file, since the user has no `/simulation`.
+    pub(crate) fn relative(&self, text: &str) -> String {
+        match &self.directory {
+            Some((_, place)) => text.replace(&format!("{}/", place.display()), ""),
+            None => text.to_owned(),
+        }
+    }
+
     /// Where a machine needs a file that the system gives it: as a path leads there, and as a text does.
     pub(crate) fn of_file(&self, path: &Path) -> impl Iterator<Item = PathBuf> + use<> {
         BTreeSet::from([self.path(path), self.text(&path.to_string_lossy()).into()]).into_iter()

@@ -90,8 +90,8 @@ impl Wording<'_> {
         Some(format!("transaction {number} writes to {}", database.rsplit('/').next()?))
     }
 
-    fn shape(&self, event: &Event) -> String {
-        unmasked(&(self.hide)(event.shape()))
+    pub(super) fn shape(&self, event: &Event) -> String {
+        unmasked(&(self.plain_paths)(&(self.hide)(event.shape())))
     }
 
     /// Whether an event of a race belongs to a page that one of its requests redirects to. It then comes after the request's
@@ -240,7 +240,8 @@ impl Wording<'_> {
             say(*sent_ns, &who, format!("{} {}{edit}{again}", profile.method, profile.path), Tone::Plain);
             say(*at_ns, &who, format!("⇒ {}", clip(words, WIDTH)), Tone::Plain);
         }
-        if let Some(aimed) = seen.caught.map(|place| &seen.events[place]) {
+        if let Some(caught) = seen.caught {
+            let aimed = &seen.events[caught];
             if let Cause::Delivery(place) = aimed.cause
                 && let Some(delivery) = seen.events.get(place).filter(|it| it.act == Act::Receive)
             {
@@ -262,7 +263,8 @@ impl Wording<'_> {
                 Some(Fault::Delay) => "is held for some seconds before",
                 _ => "is held before",
             };
-            say(aimed.at_ns, &machines[aimed.actor], format!("{what} {}", self.shape(aimed)), Tone::Fault);
+            let statement = self.statement(seen, caught).unwrap_or_else(|| self.shape(aimed));
+            say(aimed.at_ns, &machines[aimed.actor], format!("{what} {statement}"), Tone::Fault);
             if seen.released_ns > 0 {
                 say(seen.released_ns, &machines[aimed.actor], "goes on with it".into(), Tone::Fault);
             }

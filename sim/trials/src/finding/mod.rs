@@ -72,6 +72,8 @@ pub(crate) struct Wording<'a> {
     pub(crate) setting: &'a Setting,
     pub(crate) kind: TrialKind,
     pub(crate) hide: &'a dyn Fn(&str) -> String,
+    /// See [`crate::Lab::with_plain_paths`].
+    pub(crate) plain_paths: &'a dyn Fn(&str) -> String,
 }
 
 fn clip(text: &str, width: usize) -> String {

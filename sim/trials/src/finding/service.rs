@@ -74,7 +74,7 @@ impl Wording<'_> {
         });
         let verb = if scene.is_a_race() { "is held at" } else { "gets no reply to" };
         let aimed = seen.caught.map(|it| &seen.events[it]).map(|it| {
-            let shape = unmasked(&(self.hide)(it.shape()));
+            let shape = self.shape(it);
             line(it.at_ns, &self.setting.machines[it.actor], format!("{verb} {shape}"), Tone::Fault)
         });
         let later = seen.service.afterwards.iter().map(|(step, it)| {

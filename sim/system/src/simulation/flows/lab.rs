@@ -113,6 +113,10 @@ impl Lab for SimulatedLab<'_> {
         self.context.notes().outputs.secrets(&self.context.system).hide(text)
     }
 
+    fn with_plain_paths(&self, text: &str) -> String {
+        self.context.launcher.places.relative(text)
+    }
+
     fn now_ns(&self) -> u64 {
         self.context.stage.world().now_ns()
     }

@@ -110,7 +110,7 @@ impl SimulatedLab<'_> {
             }
         }
         for file in wanted.sqlite.difference(&stores.known.sqlite) {
-            let name = format!("SQLite's {} on {}", file.1, self.machines[file.0]);
+            let name = format!("SQLite's {} on {}", self.with_plain_paths(&file.1), self.machines[file.0]);
             let contents =
                 self.read_sqlite(file).await.map(|tables| Contents { tables, ..Contents::default() });
             stores.sqlite.extend(

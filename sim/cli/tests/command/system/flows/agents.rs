@@ -39,6 +39,17 @@ fn a_dry_run_names_the_request_that_fails() {
 
 #[test]
 #[cfg(feature = "second-tier")]
+fn a_database_beside_the_system_file_goes_by_its_own_name() {
+    let sandbox = shop();
+    sandbox.write("seedstorm.toml", with("half", "interruptions").replace("${data}", "${dir}"));
+    assert!(sandbox.line("test --dry-run", 0).contains("The data is in SQLite's shop.db on api."));
+    let found = sandbox.answer("test --seeds 4 --jobs 1 --fail-fast --no-shrink --seed-wall-limit 1h", 1);
+    let story = found["causes"][0]["story"].to_string();
+    assert!(story.contains("writes to shop.db") && !story.contains("/simulation/"), "{story}");
+}
+
+#[test]
+#[cfg(feature = "second-tier")]
 fn a_cause_is_read_minimized_fixed_and_kept() {
     let sandbox = shop();
     sandbox.write("seedstorm.toml", with("half", "interruptions"));
