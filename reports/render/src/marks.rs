@@ -131,7 +131,7 @@ impl Age {
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 #[non_exhaustive]
 pub enum Needs {
-    /// The same faults passed on a grown-up system.
+    /// The same faults passed on a warmed-up system.
     FirstStart,
     /// The same faults passed on a system that had just started.
     GrownUp,
@@ -156,14 +156,16 @@ impl Needs {
     /// What was tried, and no more.
     pub(crate) fn sentence(self) -> &'static str {
         match self {
-            Needs::FirstStart => "It failed at the first start; the same faults passed on a grown-up system.",
+            Needs::FirstStart => {
+                "It failed at the first start; the same faults passed on a warmed-up system."
+            }
             Needs::GrownUp => {
-                "It failed on a grown-up system; the same faults passed on one that had just started."
+                "It failed on a warmed-up system; the same faults passed on one that had just started."
             }
             Needs::EarlierFaults => {
                 "It failed only after earlier faults, from which the system had seemed to recover."
             }
-            Needs::AnyAge => "It fails both at the first start and on a grown-up system.",
+            Needs::AnyAge => "It fails both at the first start and on a warmed-up system.",
         }
     }
 

@@ -89,7 +89,7 @@ impl Telling<'_> {
         account.twin = twin.and_then(|twin| twin::compare(&run, &twin, &novelties));
         let passes = |twin: &Twin| {
             format!(
-                "Without {}, the run passes. The two part at {}.",
+                "Without {}, the run passes. The two runs first differ at {}.",
                 twin.without,
                 instant(twin.parts_at_ns)
             )

@@ -153,7 +153,8 @@ impl Rehearsal {
         let is_tried = self.profiles.iter().any(|it| it.may_write() && it.failure.is_none());
         Some(match (self.reads().count(), self.counts()[1]) {
             _ if !is_tried => {
-                "no step of the flow writes, so only service is checked. Record a visit that changes something"
+                "no step of the flow writes, so only service is checked. Record a visit that changes something, with \
+                 `seedstorm record`"
             }
             (0, _) => {
                 "no step of the flow reads, so damage can only be warned of. Add the requests that list what it writes"

@@ -75,12 +75,12 @@ impl SimulationReport {
         self.expected.marks(Topic::Known).filter_map(|entry| entry.split_once('\n'))
     }
 
-    /// `runs: 3 began at the first start, 20 on a grown-up system, 5 after earlier faults`.
+    /// `runs: 3 began at the first start, 20 on a warmed-up system, 5 after earlier faults`.
     pub(crate) fn ages_text(&self) -> Option<String> {
         let runs = self.runs_with(Topic::Age, |_| true);
         let [first, grown, survivor] = Age::ALL.map(|age| count(runs.get(age.word()).copied().unwrap_or(0)));
         (!runs.is_empty()).then(|| {
-            format!("runs: {first} began at the first start, {grown} on a grown-up system, {survivor} after earlier faults")
+            format!("runs: {first} began at the first start, {grown} on a warmed-up system, {survivor} after earlier faults")
         })
     }
 

@@ -89,7 +89,7 @@ fn every_form_says_ages_notes_and_entries_and_none_shows_a_mark() {
     let forms = forms(&report);
     for form in &forms[..4] {
         for words in [
-            "2 began at the first start, 1 on a grown-up system, 1 after earlier faults",
+            "2 began at the first start, 1 on a warmed-up system, 1 after earlier faults",
             "Set aside as known in 2 runs (such as seed 0): no-stop",
             "matched no run; remove it if its bug is fixed: recovery",
             "cut 1 run short: a machine stayed down",
@@ -171,7 +171,7 @@ fn a_cause_comes_once_with_what_it_needed_and_its_entry() {
     let mut report =
         report([failed(0, Age::FirstStart, None), failed(1, Age::FirstStart, Some(Needs::FirstStart))]);
     for (number, form) in forms(&report).iter().enumerate() {
-        assert_eq!(form.matches("the same faults passed on a grown-up system").count(), 1, "{form}");
+        assert_eq!(form.matches("the same faults passed on a warmed-up system").count(), 1, "{form}");
         assert_eq!(form.matches("[[known]]").count(), usize::from(number < 4), "{form}");
     }
     assert_eq!(annotations::lines(&report).matches("::error").count(), 1);

@@ -36,7 +36,7 @@ pub(super) fn lines(load: &LoadReport, breakdowns: &[StepBreakdown], paint: Pain
         lines.push(step_line(view, is_closed, paint));
     }
     if left_out > 0 {
-        lines.push(format!("  {left_out} earlier steps are in the HTML report"));
+        lines.push(format!("  {left_out} earlier steps are not shown; the page and the JSON have them"));
     }
     for knee in &load.knees {
         lines.push(clip(&format!("  knee by {:<16}{}", knee.rule.name(), knee.text()), WIDTH));

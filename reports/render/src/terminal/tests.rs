@@ -82,7 +82,7 @@ fn many_seeds_and_steps_are_cut_and_say_so() {
     load.steps = std::iter::repeat_n(load.steps.clone(), 5).flatten().collect();
     let text = plain_screen(&report);
     assert!(text.contains("more failures: seeds 4, 5, 6, 7, 8, 9, 10, 11 and 89 more"), "{text}");
-    assert!(text.contains("20 earlier steps are in the HTML report"));
+    assert!(text.contains("20 earlier steps are not shown"));
     assert!(text.lines().count() <= 46, "{} lines", text.lines().count());
 }
 

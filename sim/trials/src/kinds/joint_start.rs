@@ -12,7 +12,7 @@ const MOST_POINTS: usize = 5;
 
 pub(super) const KIND: Kind = Kind {
     title: "joint start",
-    lack: "it takes replicas that fill their own stores, and only the first step has it",
+    lack: "it needs replicas that set up their stores at the start, and runs only for the first step",
     is_likely: |_, _| false,
     turns: |step| once(step.is_first_on_replicas, 2),
     starts_anew: true,

@@ -237,8 +237,8 @@ fn weigh(case: &Case, search: &Search<'_>) -> (CaseOutcome, String) {
     }
     clauses.push(match met {
         0 => "it passes".to_owned(),
-        1 => "it passes with its fault met".to_owned(),
-        _ => format!("it passes with {met} faults met"),
+        1 => "it passes although its fault was injected".to_owned(),
+        _ => format!("it passes although {met} faults were injected"),
     });
     clauses.push(match (nearby, lost) {
         (0, _) => "and nothing near it was tried".to_owned(),

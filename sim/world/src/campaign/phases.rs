@@ -175,7 +175,7 @@ impl<'a> Campaign<'a> {
         if ran > 0 {
             let count = if ran == 1 { "One seed".to_owned() } else { format!("{ran} seeds") };
             report.expected.add_note(&format!(
-                "{count} met a cause that was known already, and ran again without its faults to look behind it."
+                "{count} ran again without the faults of a cause that was already found, in case it hides another."
             ));
         }
         let dossier = self.dossier.lock();

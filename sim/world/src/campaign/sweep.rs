@@ -189,7 +189,7 @@ impl Campaign<'_> {
             let count =
                 if avoided == 1 { "One seed was".to_owned() } else { format!("{avoided} seeds were") };
             report.expected.add_note(&format!(
-                "{count} left out for having the faults of a cause that was known already."
+                "{count} skipped for having the same faults as a cause that was already found."
             ));
         }
         report.seeds.sort_by_key(|result| result.seed);
