@@ -55,7 +55,7 @@ pub use recipe::Recipe;
 pub use rehearsal::{PAUSE, Rehearsal};
 pub use review::{Mistake, Remarks, Source};
 pub use scene::{Fault, InjectionPoint, Request, Scene};
-pub use setting::Setting;
+pub use setting::{Prelude, Setting};
 pub use spec::{Points, Role, TrialSpec};
 pub use state::State;
 pub use subjects::{Subject, fingerprint};

@@ -5,7 +5,7 @@ use crate::kinds;
 use crate::lab::Lab;
 use crate::player::{Player, Users};
 use crate::scene::Request;
-use crate::setting::Setting;
+use crate::setting::{Prelude, Setting};
 use crate::spec::{Points, TrialSpec};
 use crate::trial::{Ending, answer};
 
@@ -47,6 +47,17 @@ impl Setting {
             Ok(None) => return Some(Ending::Passed(0)),
             Err(ending) => return Some(ending),
         };
+        self.advance((lab, users), prelude, mark).await;
+        None
+    }
+
+    /// Leads on to the state of the `prelude`. `mark` is called there, if it is another one.
+    pub async fn advance(
+        &mut self,
+        (lab, users): (&impl Lab, &mut Users),
+        prelude: Prelude,
+        mark: impl Fn(&Setting),
+    ) {
         if !prelude.requests.is_empty() || !prelude.lost.is_empty() {
             self.go_through(lab, &prelude.requests, users).await;
             for asset in &prelude.lost {
@@ -56,7 +67,6 @@ impl Setting {
             mark(self);
         }
         self.prelude = prelude;
-        None
     }
 
     async fn go_through(&self, lab: &impl Lab, requests: &[Request], users: &mut Users) {

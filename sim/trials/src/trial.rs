@@ -9,7 +9,7 @@ use crate::observation::Observation;
 use crate::player::{Player, Users};
 use crate::recipe::Recipe;
 use crate::scene::{Depth, Fault, Scene, SceneKind, Strain};
-use crate::setting::Setting;
+use crate::setting::{Prelude, Setting};
 use crate::spec::{Points, Role, TrialSpec};
 use reports::record::{Damage, Source};
 use seedstorm_plan::TrialKind;
@@ -276,6 +276,20 @@ impl<'a, L: Lab> Trial<'a, L> {
         } else {
             Ending::Passed(self.points())
         })
+    }
+
+    /// The way to another state, from which a race that has passed here has to be held again.
+    ///
+    /// # Errors
+    /// If a reference run ends the trial.
+    pub async fn second_start(&mut self) -> Result<Option<Prelude>, Ending> {
+        if self.spec.kind != TrialKind::Race || !self.setting.prelude.requests.is_empty() {
+            return Ok(None);
+        }
+        answer(&self.player, &mut self.observations, |seen| {
+            kinds::second_start(&Judge::new(self.setting, seen, self.memory.clone()), self.spec)
+        })
+        .await
     }
 
     /// All scenes are played even so. An event loop that blocks in one statement may yield before the next.

@@ -31,6 +31,7 @@ mod second_user;
 mod slow_dependency;
 
 pub(crate) use more_data::N_PLUS_ONE;
+pub(crate) use race::second_start;
 
 use crate::jobs::Jobs;
 use crate::judge::{Alarm, Asked, Judge};

@@ -4,6 +4,7 @@ use super::{Kind, PlannedScene, Turn, USUAL, lock_gap};
 use crate::judge::{Alarm, Asked, Flaw, Judge, allowed};
 use crate::observation::{Answer, Observation};
 use crate::scene::{Depth, Fault, Meeting, Request, Scene, SceneKind, Variation};
+use crate::setting::Prelude;
 use crate::spec::TrialSpec;
 use crate::subjects::Subject;
 use seedstorm_protocols::pattern::{is_random, replace_words};
@@ -44,7 +45,32 @@ fn scenes(judge: &mut Judge<'_>, spec: &TrialSpec) -> Asked<Vec<PlannedScene>> {
         let more = between(judge, spec, [own, Request { is_rival: rival.is_rival, ..fresh }])?;
         all.extend(more.into_iter().map(|it| PlannedScene { at: it.at + ", against fresh values", ..it }));
     }
+    if !judge.setting.prelude.requests.is_empty() {
+        all.iter_mut().for_each(|it| it.at += ", the second time");
+    }
     Ok(all)
+}
+
+/// The rival is sent earlier than in the visit, where it may have little to do: a purchase before the first deposit is
+/// refused, with whatever status. If the step can be repeated, this leads to a state in which both do their work.
+pub(crate) fn second_start(judge: &Judge<'_>, spec: &TrialSpec) -> Asked<Option<Prelude>> {
+    let Some(other) = spec.other.filter(|it| judge.rehearsal().writes(*it)) else { return Ok(None) };
+    let (own, rival) = (judge.setting.own(), judge.setting.as_a_rival(other.into()));
+    let after_the_step =
+        |request: &Request| judge.reference(&[own.clone(), request.clone()], judge.memory.depth);
+    if !after_the_step(&rival)?.answers[1].is_success
+        || judge.locations_changed(Some(&own), &rival)?.is_subset(&judge.locations_changed(None, &rival)?)
+    {
+        return Ok(None);
+    }
+    let twice = &after_the_step(&own)?.answers;
+    let can_be_repeated =
+        twice[1].is_like(&twice[0]) && !judge.locations_changed(Some(&own), &own)?.is_empty();
+    Ok(can_be_repeated.then(|| Prelude {
+        requests: vec![own],
+        words: format!("`{}` had already been sent once.", judge.rehearsal().name(judge.setting.step)),
+        ..Prelude::default()
+    }))
 }
 
 /// The races of the pair of the prelude.

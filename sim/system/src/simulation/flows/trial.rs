@@ -7,10 +7,11 @@ use seedstorm::plan::TrialKind;
 use seedstorm::plan::shortcuts::AIMS;
 use seedstorm::scenario::Suspicion;
 use seedstorm_trials::{
-    Divergence, Ending, Finding, Lab, Setting, Trial, TrialSpec, Users, checker, columns, fingerprint,
-    is_of_service, may_find_nothing, unmasked,
+    Divergence, Ending, Finding, Lab, Prelude, Setting, Trial, TrialSpec, Users, checker, columns,
+    fingerprint, is_of_service, may_find_nothing, unmasked,
 };
 use seedstorm_workloads::flows::Walk;
+use std::ops::ControlFlow;
 use std::path::Path;
 
 /// A directory that gets all observations of each trial, for the tests of the judge.
@@ -71,7 +72,7 @@ impl SimulatedLab<'_> {
             at: at.clone(),
             cause: fingerprint(&(self.load.index, divergence.damage)),
             checker: checker(spec.kind).to_owned(),
-            words: self.hide(&unmasked(&divergence.words)),
+            words: unmasked(&self.hide(&divergence.words)),
             is_only_stored: true,
             ..Suspicion::default()
         });
@@ -105,14 +106,11 @@ impl SimulatedLab<'_> {
         let (masks, omissions) = trial.limits();
         context.notes().count(checker(spec.kind), trial.tried() as u64, 0);
         let judged = trial.tried().saturating_sub(usize::from(is_unchecked));
-        context
-            .shared
-            .tally
-            .lock()
-            .trial
-            .iter_mut()
-            .for_each(|it| it.aims = [judged as u64, trial.points() as u64]);
-        context.shared.tally.lock().noise = (judged > 0 && judged == trial.points()).then(|| trial.noise());
+        // A race may have been held from another state already.
+        let earlier = context.shared.tally.lock().trial.as_ref().map_or([0, 0], |it| it.aims);
+        let [judged, points] = [earlier[0] + judged as u64, earlier[1] + trial.points() as u64];
+        context.shared.tally.lock().trial.iter_mut().for_each(|it| it.aims = [judged, points]);
+        context.shared.tally.lock().noise = (judged > 0 && judged == points).then(|| trial.noise());
         context.shared.tally.lock().masks.extend(masks);
         trial.events().for_each(|it| *context.shared.tally.lock().points.entry(it).or_default() += 1);
         omissions.into_iter().for_each(|clause| context.omit(clause));
@@ -152,12 +150,26 @@ impl SimulatedLab<'_> {
         spec: &TrialSpec,
         (walk, before): (Walk, &[usize]),
     ) -> Result<bool, Halt> {
-        let (context, driver) = (self.context, Driver::new(self.context));
         let mark = |it: &Setting| self.mark_the_setting(it, before);
         let mut users = Users::from(walk.clone());
-        let early = setting.set_the_stage((self, spec), &mut users, mark).await;
-        let (mut trial, name) =
-            (Trial::new(self, &setting, spec, users), setting.rehearsal.name(setting.step));
+        let mut early = setting.set_the_stage((self, spec), &mut users, mark).await;
+        loop {
+            match self.hold_from((&setting, users.clone()), spec, (&walk, before), early.take()).await? {
+                ControlFlow::Break(was_tried) => return Ok(was_tried),
+                ControlFlow::Continue(prelude) => setting.advance((self, &mut users), prelude, mark).await,
+            }
+        }
+    }
+
+    /// Holds it from one state, unless it has ended `early`. It breaks off with whether there was anything to try.
+    async fn hold_from(
+        &self,
+        (setting, users): (&Setting, Users),
+        spec: &TrialSpec,
+        (walk, before): (&Walk, &[usize]),
+        early: Option<Ending>,
+    ) -> Result<ControlFlow<bool, Prelude>, Halt> {
+        let (driver, mut trial) = (Driver::new(self.context), Trial::new(self, setting, spec, users));
         let weigh = |finding: Finding| match finding.fails {
             true if spec.is_scouting() => (self.suspect(finding), false).1,
             true => driver.unless_known(driver.violation(self.found(finding))).is_err(),
@@ -174,22 +186,41 @@ impl SimulatedLab<'_> {
             if matches!(ending, Err(Halt::Inconclusive(_))) { Outcome::NotReached } else { Outcome::Passed },
             "",
         );
-        let why: String = match ending? {
+        let ending = match ending? {
+            passed @ Ending::Passed(_) => match trial.second_start().await {
+                Ok(Some(prelude)) => return Ok(ControlFlow::Continue(prelude)),
+                Ok(None) => passed,
+                Err(ending) => ending,
+            },
+            ending => ending,
+        };
+        self.conclude((&trial, setting, spec), ending, walk).await.map(ControlFlow::Break)
+    }
+
+    /// False if there was nothing to try.
+    async fn conclude(
+        &self,
+        (trial, setting, spec): (&Trial<'_, Self>, &Setting, &TrialSpec),
+        ending: Ending,
+        walk: &Walk,
+    ) -> Result<bool, Halt> {
+        let (context, name) = (self.context, setting.rehearsal.name(setting.step));
+        let why: String = match ending {
             Ending::Passed(1..) => return Ok(true),
             Ending::NoOverlap => {
                 self.settle_without_overlap();
                 return Ok(true);
             }
             Ending::Passed(0) => lack(spec).into(),
-            Ending::Unchecked(why) => self.leave_unchecked(&setting, &why),
+            Ending::Unchecked(why) => self.leave_unchecked(setting, &why),
             Ending::NoFork(why) => {
                 return Err((self.settle(Outcome::NotReached, &why), Halt::Inconclusive(why)).1);
             }
             Ending::Failed(at, finding, recipe) => {
                 let found = self.found(*finding);
                 context.shared.tally.lock().failed_at = Some(at);
-                self.offer_a_reproducer(recipe, &walk, &found.evidence);
-                return Err(driver.violation(found));
+                self.offer_a_reproducer(recipe, walk, &found.evidence);
+                return Err(Driver::new(context).violation(found));
             }
             Ending::Trouble(scene, at) => {
                 let other = spec.other.map(|it| setting.rehearsal.name(it));

@@ -3,6 +3,8 @@
 mod agents;
 #[cfg(feature = "second-tier")]
 mod counts;
+#[cfg(feature = "second-tier")]
+mod demo;
 mod draws;
 #[cfg(feature = "second-tier")]
 mod exact;
