@@ -106,6 +106,8 @@ fn cell(cells: &[&Cell], number: &dyn Fn(&str) -> Option<usize>, linked: &[u64])
         Outcome::NotReached if !cell.has_passed_in_the_baseline => (Outcome::Passed, 3),
         Outcome::NotReached | Outcome::Deferred | Outcome::NotPossible => (Outcome::Passed, 2),
         Outcome::Passed if is_partial(cell) => (Outcome::Passed, 1),
+        // The state does not say at how many of its injection points it has passed.
+        Outcome::PassedEarlier => (Outcome::Passed, 1),
         outcome => (outcome, 0),
     };
     let worst = possible.iter().copied().max_by_key(rank).or(cells.first());
@@ -122,8 +124,8 @@ fn cell(cells: &[&Cell], number: &dyn Fn(&str) -> Option<usize>, linked: &[u64])
         Outcome::NotReached if worst.has_passed_in_the_baseline => Tone::Quiet,
         Outcome::Passed if is_partial(worst) => Tone::Quiet,
         Outcome::Unconfirmed | Outcome::NotReached => Tone::Warn,
-        Outcome::Passed | Outcome::PassedEarlier => Tone::Good,
-        Outcome::SetAside | Outcome::Deferred | Outcome::NotPossible => Tone::Quiet,
+        Outcome::Passed => Tone::Good,
+        Outcome::PassedEarlier | Outcome::SetAside | Outcome::Deferred | Outcome::NotPossible => Tone::Quiet,
     };
     let mark = badge(tone, if is_partial(worst) { "passed in part" } else { worst.words() });
     let seed = worst.seeds.iter().find(|it| linked.contains(it));
@@ -156,6 +158,7 @@ mod tests {
             ),
             (Cell { outcome: Outcome::Deferred, ..Cell::default() }, "deferred"),
             (Cell { outcome: Outcome::NotPossible, lacks_overlap: true, ..Cell::default() }, "not possible"),
+            (Cell { outcome: Outcome::PassedEarlier, ..Cell::default() }, "passed earlier"),
             (Cell { aims: [1, 3], ..passed.clone() }, "passed in part"),
         ] {
             let markup = beside_it(other);

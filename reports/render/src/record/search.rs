@@ -73,7 +73,7 @@ pub struct Swept {
     traces: BTreeSet<String>,
     /// Of the trials that have passed with those traces.
     passed: BTreeSet<String>,
-    /// Of the trials that were deferred, and of races whose requests could not overlap. Each campaign tries them again.
+    /// Of the trials that were deferred, set aside or not possible. Each campaign tries them again.
     #[serde(default, skip_serializing_if = "BTreeSet::is_empty")]
     #[serde(alias = "without_overlap")]
     without_a_verdict: BTreeSet<String>,
@@ -105,7 +105,7 @@ impl Swept {
         self.has_passed(trial) || self.without_a_verdict.contains(&format!("{trial:x}"))
     }
 
-    /// Notes a trial that was deferred, or a race whose requests could not overlap.
+    /// Notes a trial that was deferred, set aside or not possible.
     pub fn set_without_a_verdict(&mut self, trial: u64) {
         self.set_passed(trial, false);
         self.without_a_verdict.insert(format!("{trial:x}"));

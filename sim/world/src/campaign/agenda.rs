@@ -1,5 +1,6 @@
 //! The first trials of flows: which of them run, in which order, and on which worker. No seed's plan depends on that.
 
+use super::order::Answer;
 use super::seeds::Fate;
 use super::{Campaign, SweepOptions};
 use crate::Strategy;
@@ -232,11 +233,10 @@ impl Campaign<'_> {
     }
 
     /// For the next campaign.
-    pub(super) fn note_a_trial(&self, seed: u64, has_passed: bool, grid: &Grid) {
+    pub(super) fn note_a_trial(&self, seed: u64, has_passed: bool, answer: &Answer) {
         let Progress { items, swept, .. } = &mut *self.progress.lock();
         let Some(item) = items.get(&seed) else { return };
-        if has_passed && grid.cells.iter().any(|cell| cell.lacks_overlap || cell.outcome == Outcome::Deferred)
-        {
+        if has_passed && (answer.result.is_set_aside() || lacks_a_verdict(&answer.evidence.grid)) {
             swept.set_without_a_verdict(item.fingerprint);
         } else {
             swept.set_passed(item.fingerprint, has_passed);
@@ -244,9 +244,21 @@ impl Campaign<'_> {
     }
 }
 
+/// A run passes also if it could not hold its trial, which says nothing about the step.
+fn lacks_a_verdict(grid: &Grid) -> bool {
+    grid.cells.iter().any(|cell| matches!(cell.outcome, Outcome::NotPossible | Outcome::Deferred))
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn a_trial_that_was_not_possible_is_not_remembered_as_passed() {
+        let of = |outcome| Grid { cells: vec![Cell { outcome, ..Cell::default() }], ..Grid::default() };
+        let outcomes = [Outcome::NotPossible, Outcome::Deferred, Outcome::Passed];
+        assert_eq!(outcomes.map(|it| lacks_a_verdict(&of(it))), [true, true, false]);
+    }
 
     /// Three steps with two trials of the sweep each, one race of the first with the last, and one later trial each.
     fn items(traces: [u64; 3]) -> Vec<Item> {

@@ -183,11 +183,7 @@ impl Campaign<'_> {
     pub(super) fn unless_suspect(&self, (job, took): (usize, Duration), plan: Plan, answer: Answer) -> Fate {
         let (seed, suspicions) = (plan.seed, &answer.evidence.suspicions);
         self.count_a_trial(seed, &answer.evidence.grid);
-        self.note_a_trial(
-            seed,
-            answer.result.verdict == SeedVerdict::Held && suspicions.is_empty(),
-            &answer.evidence.grid,
-        );
+        self.note_a_trial(seed, answer.result.verdict == SeedVerdict::Held && suspicions.is_empty(), &answer);
         if suspicions.is_empty() {
             return Fate::Ran((plan, answer).into());
         }
@@ -266,7 +262,7 @@ impl Campaign<'_> {
             if is_open && goes_on() && !self.has_failed.load(Ordering::Relaxed) {
                 leave_open(&mut answer);
             }
-            self.note_a_trial(seed, has_passed, &answer.evidence.grid);
+            self.note_a_trial(seed, has_passed, &answer);
             self.note(&plan, job, &answer);
             take(Fate::Ran((plan, answer).into()));
         }
@@ -318,7 +314,7 @@ impl Campaign<'_> {
         // The scout has counted them.
         answer.evidence.grid.cells.iter_mut().for_each(|it| it.aims[0] = 0);
         drop(suspects);
-        self.note_a_trial(seed, answer.result.verdict == SeedVerdict::Held, &answer.evidence.grid);
+        self.note_a_trial(seed, answer.result.verdict == SeedVerdict::Held, &answer);
         answer.evidence.add(scout.evidence);
         self.note(&plan, job, &answer);
         Some(Fate::Ran((answer.in_its_place.take().unwrap_or(plan), answer).into()))
