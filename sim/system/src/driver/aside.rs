@@ -68,6 +68,9 @@ impl Notes {
             )
             .for_each(|it| *it = secrets.hide(it));
         let evidence = self.with_synonyms(&found.evidence);
+        // An entry may spell the elements of a page as the release 4f6a6bd2 does.
+        let is_quoted =
+            |text: &String| evidence.contains(text) || evidence.contains(&text.replace(">[]", ">"));
         let is_of_this_life = |index: usize, name: &String, life| {
             system.machines[index].name == *name && life == Some(deaths(index))
         };
@@ -92,7 +95,7 @@ impl Notes {
                     .parts()
                     .all(|part| found.signature.parts().any(|it| it == part))
                 && (entry.machines.is_empty() || found.machine.is_some_and(is_there))
-                && entry.evidence.as_ref().is_none_or(|text| evidence.contains(text))
+                && entry.evidence.as_ref().is_none_or(is_quoted)
                 && (entry.log.is_none() || was_printed(*index))
         };
         found.known = system.known.iter().enumerate().filter(fits).map(|(index, _)| index).collect();

@@ -123,7 +123,9 @@ impl Places {
     /// A message in which the paths of a machine are relative to the system file, since the user has no `/simulation`.
     pub(crate) fn relative(&self, text: &str) -> String {
         match &self.directory {
-            Some((_, place)) => text.replace(&format!("{}/", place.display()), ""),
+            Some((_, place)) => {
+                text.replace(&format!("{}/", place.display()), "").replace(&*place.to_string_lossy(), ".")
+            }
             None => text.to_owned(),
         }
     }

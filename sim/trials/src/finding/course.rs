@@ -200,9 +200,13 @@ impl Wording<'_> {
             later.into_iter().partition(|it| seen.events[*it].at_ns < seen.released_ns);
         let (is_held, marked) =
             (seen.answers.len() > 1, |text: &str| Statement { is_marked: true, ..line(false, text) });
-        lines.extend(
-            is_held.then(|| marked("[is held]")).into_iter().chain(profile(said(meanwhile), 2 * CONTEXT)),
-        );
+        let mut meanwhile = said(meanwhile);
+        // A rival may only wait, or write a value that SQLite already has. Its column would then be empty.
+        let hold = seen.events[caught].at_ns..seen.released_ns;
+        if meanwhile.is_empty() && seen.answers.get(1).is_some_and(|rival| hold.contains(&rival.sent_ns)) {
+            meanwhile.push(line(true, "[starts meanwhile]"));
+        }
+        lines.extend(is_held.then(|| marked("[is held]")).into_iter().chain(profile(meanwhile, 2 * CONTEXT)));
         let mark = if is_held { String::new() } else { format!("[{}] ", self.kind.words(None)) };
         lines.push(marked(&format!("{mark}{}", self.statement(seen, caught).unwrap_or_default())));
         if scene.handover().is_some() {

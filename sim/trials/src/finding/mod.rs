@@ -258,7 +258,7 @@ impl Wording<'_> {
             Vec::from_iter(BTreeSet::from_iter(damage.changes.iter().map(|it| it.location.to_string())));
         let tables = clip(&tables.join(", "), 2 * WIDTH);
         let (checker, gist) = (alarm.checker(checker(self.kind)), alarm.predicate(&tables));
-        let gist = (self.hide)(&format!("`{}` {}", self.name(step), unmasked(&gist)));
+        let gist = (self.hide)(&format!("`{}` {}", self.name(step), unmasked(&(self.hide)(&gist))));
         let mut sentence = format!("after {cause}, {gist}");
         let changes = self.by_weight(&damage.changes, seen);
         if matches!(

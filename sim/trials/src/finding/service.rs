@@ -24,7 +24,7 @@ impl Wording<'_> {
             Flaw::Broken { headline, what, .. } => (CHECKER, headline, what),
             _ => return None,
         };
-        let (at, sentence, error) = (at.to_owned(), (self.hide)(&unmasked(sentence)), Some(subject.clone()));
+        let (at, sentence, error) = (at.to_owned(), unmasked(&(self.hide)(sentence)), Some(subject.clone()));
         let (fails, at_ns, story) = (flaw.fails(), seen.at_ns, Vec::new());
         let finding = Finding {
             checker,
