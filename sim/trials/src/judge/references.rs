@@ -43,8 +43,8 @@ pub(super) enum MaskSource {
     Equal([usize; 2]),
     /// The same, where one has taken longer.
     Timing([usize; 2]),
-    /// A request once, and with a second one like it.
-    Counting([usize; 2]),
+    /// A request once, and with a second one like it. If that does less, also with the other step of a race in between.
+    Counting([usize; 2], Option<usize>),
     /// A run whose reads were repeated.
     Rereading(usize),
     /// A column of small random numbers.
@@ -161,9 +161,10 @@ impl<'a> Judge<'a> {
                     masks.check_the_totals(states);
                 }
             }
-            Some(MaskSource::Counting([once, twice])) => {
+            Some(MaskSource::Counting([once, twice], later)) => {
                 let given = Vec::from_iter(seen(once).answers[0].given.iter().map(|it| it.1.as_str()));
-                masks.learn_counters([before, &seen(once).state, &seen(twice).state], &given);
+                let later = later.as_ref().map(|place| &seen(place).state);
+                masks.learn_counters([before, &seen(once).state, &seen(twice).state], later, &given);
             }
             Some(MaskSource::Rereading(place)) => {
                 seen(place).rereads.windows(2).for_each(|it| masks.learn_wholly([&it[0], &it[1]]))
@@ -303,16 +304,35 @@ impl<'a> Judge<'a> {
             !damage.changes.is_empty() && (depth > Depth::Stored || !self.is_beyond_masks(&damage));
         if let Some((order, _)) = numbered.filter(|_| may_help).cloned() {
             for request in &order {
-                let second = self.another_like(request, &order)?;
-                let (once, twice) = (
-                    self.reference(std::slice::from_ref(request), depth)?,
-                    self.reference(&[request.clone(), second], depth)?,
-                );
-                self.learn(depth, MaskSource::Counting([once.0, twice.0]));
+                let source = self.counting(request, (&order, orders), depth)?;
+                self.learn(depth, source);
             }
             damage = self.nearest(got, allowed, counts)?;
         }
         Ok(damage)
+    }
+
+    /// The runs that show which columns count the rows of a `request` of the `order`.
+    fn counting(
+        &self,
+        request: &Request,
+        (order, all): (&[Request], &[Order]),
+        depth: Depth,
+    ) -> Asked<MaskSource> {
+        let second = self.another_like(request, order)?;
+        let once = self.reference(std::slice::from_ref(request), depth)?;
+        let twice = self.reference(&[request.clone(), second.clone()], depth)?;
+        let later = match all.iter().flatten().find(|other| other.step != request.step) {
+            Some(other)
+                if !self
+                    .locations_changed(Some(request), &second)?
+                    .is_superset(&self.locations_changed(None, request)?) =>
+            {
+                Some(self.reference(&[request.clone(), other.clone(), second], depth)?.0)
+            }
+            _ => None,
+        };
+        Ok(MaskSource::Counting([once.0, twice.0], later))
     }
 
     /// The request that is likeliest to take effect after `request`, where a repetition would not. One in the `order` with

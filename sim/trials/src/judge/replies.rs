@@ -87,6 +87,20 @@ impl Judge<'_> {
         Ok(self.effect_of(first, request)?.into_iter().map(|change| change.location).collect())
     }
 
+    /// Each of those locations by itself, and with each of its columns that changes.
+    pub(crate) fn columns_changed(
+        &self,
+        first: Option<&Request>,
+        request: &Request,
+    ) -> Asked<BTreeSet<(Location, Option<String>)>> {
+        let mut all = BTreeSet::new();
+        for change in self.effect_of(first, request)? {
+            all.insert((change.location.clone(), None));
+            all.extend(change.columns().into_iter().map(|it| (change.location.clone(), Some(it.clone()))));
+        }
+        Ok(all)
+    }
+
     /// What a request changes, alone or after another: in the stores, or else in the reads.
     pub(super) fn effect_of(&self, first: Option<&Request>, request: &Request) -> Asked<Vec<Change>> {
         let (depth, order) = (self.memory.depth, Vec::from_iter(first.into_iter().chain([request]).cloned()));

@@ -56,21 +56,30 @@ fn scenes(judge: &mut Judge<'_>, spec: &TrialSpec) -> Asked<Vec<PlannedScene>> {
 pub(crate) fn second_start(judge: &Judge<'_>, spec: &TrialSpec) -> Asked<Option<Prelude>> {
     let Some(other) = spec.other.filter(|it| judge.rehearsal().writes(*it)) else { return Ok(None) };
     let (own, rival) = (judge.setting.own(), judge.setting.as_a_rival(other.into()));
-    let after_the_step =
-        |request: &Request| judge.reference(&[own.clone(), request.clone()], judge.memory.depth);
-    if !after_the_step(&rival)?.answers[1].is_success
-        || judge.locations_changed(Some(&own), &rival)?.is_subset(&judge.locations_changed(None, &rival)?)
+    let works_after = |first: &Request, request: &Request| -> Asked<bool> {
+        let both = judge.reference(&[first.clone(), request.clone()], judge.memory.depth)?;
+        Ok(both.answers[1].is_success && !judge.locations_changed(Some(first), request)?.is_empty())
+    };
+    let works_alone =
+        judge.reference(std::slice::from_ref(&rival), judge.memory.depth)?.answers[0].is_success;
+    if !works_after(&own, &rival)?
+        || works_alone
+            && judge.columns_changed(Some(&own), &rival)?.is_subset(&judge.columns_changed(None, &rival)?)
     {
         return Ok(None);
     }
-    let twice = &after_the_step(&own)?.answers;
-    let can_be_repeated =
-        twice[1].is_like(&twice[0]) && !judge.locations_changed(Some(&own), &own)?.is_empty();
-    Ok(can_be_repeated.then(|| Prelude {
-        requests: vec![own],
-        words: format!("`{}` had already been sent once.", judge.rehearsal().name(judge.setting.step)),
+    let name = judge.rehearsal().name(judge.setting.step);
+    let after = |first: Request, how: &str| Prelude {
+        requests: vec![first],
+        words: format!("`{name}` had already been sent once{how}."),
         ..Prelude::default()
-    }))
+    };
+    if works_after(&own, &own)? {
+        return Ok(Some(after(own, "")));
+    }
+    let Some(fresh) = judge.fresh(&own)? else { return Ok(None) };
+    let is_a_way = works_after(&fresh, &own)? && works_after(&fresh, &rival)?;
+    Ok(is_a_way.then(|| after(fresh, ", with other values")))
 }
 
 /// The races of the pair of the prelude.

@@ -104,7 +104,7 @@ fn times_that_follow_each_other_are_no_counter() {
     let at = |second: u8| json!({ "at": format!("2022-01-01T00:00:{second}Z") });
     let (states, mut masks) =
         ([table(&[]), table(&[at(10)]), table(&[at(10), at(11)])], Masks::new(&table(&[]), NOW_MS));
-    masks.learn_counters(states.each_ref(), &[]);
+    masks.learn_counters(states.each_ref(), None, &[]);
     assert_eq!(masks.difference(&table(&[at(10), at(10)]), &states[2]), []);
 }
 
@@ -255,7 +255,7 @@ fn a_masked_total_has_to_be_the_sum_of_its_terms_and_the_latest_term_need_not() 
 fn counting(rows: [Value; 2]) -> Masks {
     let (before, once, twice) = (State::default(), table(&rows[..1]), table(&rows));
     let mut masks = Masks::new(&before, NOW_MS);
-    masks.learn_counters([&before, &once, &twice], &[]);
+    masks.learn_counters([&before, &once, &twice], None, &[]);
     masks
 }
 
@@ -271,6 +271,25 @@ fn a_column_that_counts_is_masked_under_any_name_and_a_running_total_is_not() {
 }
 
 #[test]
+fn a_single_value_is_no_id_unless_the_next_row_has_a_higher_one() {
+    let order = |id: u32, items: u32| json!({ "id": id, "items": items });
+    let masked = |later: &[Value], given: &[&str]| {
+        let (mut masks, once) = (Masks::new(&State::default(), NOW_MS), table(&[order(1, 1)]));
+        masks.learn_counters([&State::default(), &once, &once], Some(&table(later)), given);
+        Vec::from_iter(masks.names())
+    };
+    for given in [&[][..], &["1"]] {
+        assert_eq!(masked(&[order(1, 1), order(2, 1)], given), ["db: t id"]);
+        assert_eq!(
+            masked(&[order(1, 1), order(3, 1)], given),
+            ["db: t id"],
+            "two tables may share a sequence"
+        );
+        assert_eq!(masked(&[order(1, 1)], given), ["db: t id", "db: t items"]);
+    }
+}
+
+#[test]
 fn two_rows_with_one_number_are_damage_and_a_skipped_number_is_a_gap() {
     let row = |number: u32| json!({ "n": format!("INV-{number}") });
     let reply = |numbers: [u32; 2]| {
@@ -281,7 +300,7 @@ fn two_rows_with_one_number_are_damage_and_a_skipped_number_is_a_gap() {
     let mut masks = Masks::new(&State::default(), NOW_MS);
     let mut twice = State::default();
     twice.add(Table::read("r"), [Value::from_iter([1, 2, 3, 4].map(row)).to_string()]);
-    masks.learn_counters([&State::default(), &reply([1, 2]), &twice], &[]);
+    masks.learn_counters([&State::default(), &reply([1, 2]), &twice], None, &[]);
     let gaps = |numbers| {
         Vec::from_iter(masks.difference(&reply(numbers), &reply([1, 2])).iter().map(|it| it.is_a_gap))
     };
@@ -329,7 +348,7 @@ fn a_skipped_id_does_not_explain_places_that_have_moved_twice() {
     };
     let (before, once) = (state(&[1], &[2, 1]), state(&[1, 2], &[3, 2, 1]));
     let mut masks = Masks::new(&before, NOW_MS);
-    masks.learn_counters([&before, &once, &state(&[1, 2, 3], &[4, 3, 2, 1])], &[]);
+    masks.learn_counters([&before, &once, &state(&[1, 2, 3], &[4, 3, 2, 1])], None, &[]);
     let is_damaged = |places| masks.difference(&state(&[1, 3], places), &once).iter().any(|it| !it.is_a_gap);
     assert!(is_damaged(&[4, 3, 1]) && !is_damaged(&[3, 2, 1]));
 }

@@ -32,6 +32,15 @@ const REFUSAL: [&str; 3] = [
     "action(db)\n",
     "action(db)\n            if not db.total_changes:\n                return self.reply(402, 'No money.')\n",
 ];
+/// A purchase without money still writes to the only table that one with money changes.
+const ATTEMPTS: [[&str; 3]; 2] = [
+    ["app.py", "SELECT 0 AS balance;", "SELECT 0 AS balance, 0 AS attempts;"],
+    [
+        "app.py",
+        "db.execute(\"INSERT INTO coffee (price) VALUES (?)\", [PRICE])",
+        "pass\n    db.execute('UPDATE card SET attempts = attempts + 1')",
+    ],
+];
 const ATOMIC_DEPOSIT: [&str; 3] =
     ["app.py", "balance = ?\", [balance + DEPOSIT]", "balance = balance + ?\", [DEPOSIT]"];
 
@@ -43,8 +52,8 @@ fn the_race_shows_both_requests() {
 
 #[test]
 fn a_rival_that_needs_the_step_races_with_its_repetition() {
-    for refusal in [None, Some(REFUSAL)] {
-        let sandbox = demo("races", &Vec::from_iter(LOCKED_DEPOSIT.into_iter().chain(refusal)));
+    for refusal in [&[][..], &[REFUSAL], &ATTEMPTS] {
+        let sandbox = demo("races", &[&LOCKED_DEPOSIT, refusal].concat());
         let screen = sandbox.line(&format!("test --fail-fast {OPTIONS}"), 1);
         assert!(screen.contains("`POST /buy`") && screen.contains("had already been sent once"), "{screen}");
         let seed = sandbox.seeds().iter().find(|it| !it.violations.is_empty()).unwrap().seed;
