@@ -94,20 +94,25 @@ impl SweepOptions {
 
 impl Wishes {
     /// The seeds in stages: the trials of steps that have changed, the rest of the sweep, and what follows it. Within each,
-    /// what has not passed before comes first. Seeds of other techniques, which lie between the trials, keep their places.
+    /// what has never run comes first, and what has passed comes last. Seeds of other techniques, which lie between the
+    /// trials, keep their places.
     fn stages(&self, items: &[Item], surveys: u64) -> [Vec<u64>; 3] {
         let earlier = self.earlier.as_ref();
         let has_changed =
             |item: &Item| earlier.is_some_and(|it| item.traces.iter().any(|own| !it.has_trace(*own)));
         let has_passed = |item: &Item| earlier.is_some_and(|it| it.has_passed(item.fingerprint));
+        let is_done = |item: &Item| earlier.is_some_and(|it| it.is_done(item.fingerprint));
+        let rank = |item: &Item| u8::from(is_done(item)) + u8::from(has_passed(item));
         let stage = |item: &Item| match item.is_of_the_sweep {
-            true if has_changed(item) => Some((0, earlier.is_some_and(|it| it.has_trace(item.traces[0])))),
-            true if self.ends_with_the_sweep || !has_passed(item) => Some((1, has_passed(item))),
+            true if has_changed(item) => {
+                Some((0, earlier.is_some_and(|it| it.has_trace(item.traces[0])).into()))
+            }
+            true if self.ends_with_the_sweep || !has_passed(item) => Some((1, rank(item))),
             _ if self.ends_with_the_sweep || has_passed(item) && self.next_seed > 0 => None,
-            _ => Some((2, has_passed(item))),
+            _ => Some((2, rank(item))),
         };
         let by_seed = BTreeMap::from_iter(items.iter().map(|it| (it.seed, it)));
-        let of_another = |seed| (!self.ends_with_the_sweep && seed >= self.next_seed).then_some((2, false));
+        let of_another = |seed| (!self.ends_with_the_sweep && seed >= self.next_seed).then_some((2, 0));
         let seeds = surveys..items.last().map_or(0, |it| it.seed + 1);
         let placed = seeds
             .filter_map(|seed| Some((by_seed.get(&seed).map_or(of_another(seed), |it| stage(it))?, seed)));
@@ -316,5 +321,14 @@ mod tests {
         assert_eq!(to_the_end.stages(&now, 1), [vec![3, 6, 7], vec![5, 1, 2, 4], vec![]]);
         let with_a_state = Wishes { next_seed: 10, ..wishes };
         assert_eq!(with_a_state.stages(&now, 1), [vec![3, 6, 7], vec![5], vec![8, 10, 11]]);
+    }
+
+    #[test]
+    fn trials_without_a_verdict_wait_for_those_that_have_never_run() {
+        let (all, mut earlier) = (items([1, 2, 3]), Swept::default());
+        [1, 2, 3].into_iter().for_each(|trace| earlier.add_trace(trace));
+        all[..2].iter().for_each(|it| earlier.set_without_a_verdict(it.fingerprint));
+        let wishes = Wishes { earlier: Some(earlier), ..Wishes::default() };
+        assert_eq!(wishes.stages(&all, 1)[1], [3, 4, 5, 6, 7, 1, 2]);
     }
 }
