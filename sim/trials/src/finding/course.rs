@@ -256,17 +256,7 @@ impl Wording<'_> {
                     Tone::Plain,
                 );
             }
-            let what = match scene.fault() {
-                Some(Fault::Outage) => "loses its server before",
-                Some(Fault::LostReply) => "gets no reply to",
-                Some(Fault::Kill) => "is killed before",
-                Some(Fault::Stop) => "is asked to end while it is held before",
-                Some(Fault::Start) => "is held, while another instance starts, before",
-                Some(Fault::Repeat) => "sends this, and later once more:",
-                Some(Fault::Overlap) => "gets the callback once more, while it is held before",
-                Some(Fault::Delay) => "is held for some seconds before",
-                _ => "is held before",
-            };
+            let what = predicate(scene.fault());
             let statement = self.statement(seen, caught).unwrap_or_else(|| self.shape(aimed));
             say(aimed.at_ns, &machines[aimed.actor], format!("{what} {statement}"), Tone::Fault);
             if seen.released_ns > 0 {
@@ -288,5 +278,20 @@ impl Wording<'_> {
         say(seen.at_ns, "", end, Tone::Violation);
         lines.sort_by_key(|line| line.at_ns);
         lines
+    }
+}
+
+/// What a fault does to a machine, in words that a statement can follow.
+fn predicate(fault: Option<Fault>) -> &'static str {
+    match fault {
+        Some(Fault::Outage) => "loses its server before",
+        Some(Fault::LostReply) => "gets no reply to",
+        Some(Fault::Kill) => "is killed before",
+        Some(Fault::Stop) => "is asked to end while it is held before",
+        Some(Fault::Start) => "is held, while another instance starts, before",
+        Some(Fault::Repeat) => "sends this, and later once more:",
+        Some(Fault::Overlap) => "gets the callback once more, while it is held before",
+        Some(Fault::Delay) => "is held for some seconds before",
+        _ => "is held before",
     }
 }

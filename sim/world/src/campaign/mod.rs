@@ -20,7 +20,7 @@
 //! | `task`, `order`, `attempt`, `unrepeated` | one run: what is asked, what a worker answers, and when that can be reported |
 //! | [`status`] | what a slow seed is doing |
 //! | `memory` | what workers hold, and how many of them fit the host |
-//! | `pool`, `worker`, `snapshots` | the process that it runs in, and the forks that spare it a beginning |
+//! | `pool`, `worker`, `executable`, `snapshots` | the process that it runs in, its file, and the forks that spare it a beginning |
 //!
 //! Seeds run in worker processes, so that one that hangs, dies or eats memory costs no other.
 //!
@@ -39,6 +39,7 @@ mod dealer;
 pub mod determinism;
 mod divergences;
 mod dossier;
+mod executable;
 pub mod explain;
 pub mod failure_files;
 #[cfg(test)]
@@ -75,6 +76,8 @@ mod worker;
 #[doc(hidden)]
 pub use agenda::{News, Wishes};
 pub(crate) use attempt::keep_files;
+#[doc(hidden)]
+pub use executable::still_running;
 pub use memory::{MIB, resident_bytes};
 pub(crate) use order::Answer;
 pub use parallel::{in_parallel, in_parallel_while};
@@ -82,8 +85,6 @@ pub use phases::Campaign;
 pub use pool::WorkerSlot;
 use std::time::Duration;
 pub use sweep::{SweepOptions, report, run_all, run_all_counting, sweep, sweep_plans};
-#[doc(hidden)]
-pub use task::still_running;
 pub use task::{Task, Workers};
 pub(crate) use task::{WORKER, slot};
 pub use worker::{serve, serve_tasks};

@@ -1,6 +1,7 @@
 //! One run as a campaign hands it out, and where it runs: on a thread, or in a worker process. A worker reads a [`Task`]
 //! and writes a [`SeedResult`], a line of JSON each.
 
+use super::executable::still_running;
 use super::order::{Answer, Order};
 use super::record::Surroundings;
 use super::{Limits, SweepOptions, WorkerSlot};
@@ -10,7 +11,7 @@ use crate::mutants::MUTANT;
 use crate::scenario::{NO_PAYLOADS, Program, Selection, Target};
 use reports::model::{BuildInfo, SeedResult};
 use serde::{Deserialize, Serialize};
-use std::path::{Path, PathBuf};
+use std::path::PathBuf;
 use std::process::Command;
 use std::time::Duration;
 
@@ -100,18 +101,6 @@ impl Task {
     pub fn answer(self, scenario: &Selection) -> SeedResult {
         self.run(scenario, Some(FOR_EVER))
     }
-}
-
-/// `program`, unless that was this process's own file and an upgrade or a build has replaced it since. The path would
-/// then lead to nothing, or to a release whose histories differ.
-#[doc(hidden)]
-pub fn still_running(program: &Path) -> &Path {
-    let own = std::env::current_exe().unwrap_or_default();
-    // Linux appends this to the name of a file that has been unlinked; see proc_pid_exe(5).
-    let former = own.as_os_str().as_encoded_bytes().strip_suffix(b" (deleted)");
-    let is_gone =
-        former.is_some_and(|former| own == program || former == program.as_os_str().as_encoded_bytes());
-    if is_gone { Path::new("/proc/self/exe") } else { program }
 }
 
 /// Where the tasks of one job run; `None`: on its own thread.

@@ -15,6 +15,7 @@ mod surroundings;
 #[cfg(test)]
 mod tests;
 
+use super::executable::still_running;
 use crate::mutants::MUTANT;
 pub use crate::scenario::Inputs;
 use crate::scenario::{Outcome, Program};
@@ -183,8 +184,7 @@ impl Record {
 impl Run {
     fn of(Outcome { plan, result, .. }: &Outcome, inputs: &Inputs) -> Self {
         static BUILD: OnceLock<String> = OnceLock::new();
-        let build =
-            || env::current_exe().and_then(|binary| guest::fingerprint(super::still_running(&binary)));
+        let build = || env::current_exe().and_then(|binary| guest::fingerprint(still_running(&binary)));
         let mut violated: Vec<String> = Vec::new();
         for checker in result.violations.iter().map(|found| &found.judge) {
             violated.extend((!violated.contains(checker)).then(|| checker.clone()));
