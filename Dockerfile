@@ -6,7 +6,7 @@
 #   docker build --target storm -t seedstorm-storm .      campaigns, see docs/campaigns.md
 #
 # Base images are pinned to a version: what is built tomorrow is built with the same compiler.
-ARG RUST_IMAGE=rust:1.90.0-slim-bookworm
+ARG RUST_IMAGE=rust:1.100.1-slim-bookworm
 ARG DEBIAN_IMAGE=debian:12.12-slim
 
 FROM $RUST_IMAGE AS source

@@ -20,7 +20,7 @@ jobs:
   build:
     runs-on: ubuntu-latest
     # The Dockerfile's compiler. The C library is not this image's, but the older one of .ci/portable-build.
-    container: rust:1.90.0-bookworm
+    container: rust:1.100.1-bookworm
     timeout-minutes: 120
     steps:
       - uses: actions/checkout@v4

@@ -132,7 +132,7 @@ fn collect(module: &str, items: Vec<Item>, api: &mut Api) {
 
 /// The error that this block turns into one of input and output, so that `?` works.
 fn io_error_from(block: &syn::ItemImpl) -> Option<String> {
-    let (_, path, _) = block.trait_.as_ref()?;
+    let (path, _) = block.trait_.as_ref()?;
     let own = &block.self_ty;
     let is_io = quote!(#own).to_string().ends_with("io :: Error");
     let text = quote!(#path).to_string();

@@ -49,7 +49,8 @@ impl TargetGroup {
 /// `None` if none does.
 pub async fn discover(http: &Client, addresses: &[String], token: &str) -> Option<Vec<String>> {
     for address in addresses {
-        let request = http::Request::get("/discovery").header("authorization", format!("Bearer {token}"));
+        let request =
+            http::Request::get("/discovery").header("authorization", format!("Bearer {token}").into_bytes());
         let Ok(request) = request.body(bytes::Bytes::new()) else { continue };
         let answer = http.send(address, request, PATIENCE).await.ok().filter(|a| a.status().is_success());
         let groups = answer.and_then(|answer| serde_json::from_slice::<Vec<TargetGroup>>(answer.body()).ok());

@@ -39,9 +39,9 @@ impl<'a> ApiRequest<'a> {
             .method(self.method.clone())
             .uri(self.path)
             .header(http::header::CONTENT_TYPE, self.content_type)
-            .header(http::header::AUTHORIZATION, format!("Bearer {token}"));
+            .header(http::header::AUTHORIZATION, format!("Bearer {token}").into_bytes());
         if let Some(key) = self.key {
-            request = request.header(IDEMPOTENCY_KEY, key);
+            request = request.header(IDEMPOTENCY_KEY, key.as_bytes());
         }
         request.body(self.body.clone())
     }

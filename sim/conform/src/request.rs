@@ -171,11 +171,11 @@ impl Request {
     pub fn to_http(&self, token: &str) -> Result<http::Request<Bytes>, http::Error> {
         let mut request = http::Request::builder().method(self.operation.method.clone()).uri(self.uri());
         if !token.is_empty() {
-            request = request.header(http::header::AUTHORIZATION, format!("Bearer {token}"));
+            request = request.header(http::header::AUTHORIZATION, format!("Bearer {token}").into_bytes());
         }
         for parameter in self.operation.parameters.iter().filter(|one| one.place == Place::Header) {
             if let Some(value) = self.text(&parameter.name) {
-                request = request.header(&parameter.name, value);
+                request = request.header(&parameter.name, value.as_bytes());
             }
         }
         let Some(body) = &self.body else { return request.body(Bytes::new()) };

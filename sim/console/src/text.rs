@@ -39,7 +39,7 @@ fn decode(mut bytes: Vec<u8>) -> Result<String, String> {
         _ => return utf8(bytes),
     };
     // Half a unit at the end is left out.
-    let units: Vec<u16> = bytes[2..].chunks_exact(2).map(|pair| unit([pair[0], pair[1]])).collect();
+    let units: Vec<u16> = bytes[2..].as_chunks().0.iter().copied().map(unit).collect();
     String::from_utf16(&units).map_err(|_| "it is marked as UTF-16, and is something else".to_owned())
 }
 

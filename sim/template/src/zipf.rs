@@ -1,14 +1,13 @@
 //! Keys of which few are asked for often: the second half as often as the first, the third a third as often.
 
 use crate::random::Random;
+use std::f64::consts::EULER_GAMMA;
 use std::sync::LazyLock;
 
 /// Most keys.
 pub(super) const KEYS_MAX: u64 = 1_000_000;
 /// Keys whose shares are added up. Beyond, the harmonic number of n is ln(n + 1/2) + γ to eight digits.
 const SUMMED: usize = 4_096;
-/// Euler's constant.
-const GAMMA: f64 = 0.577_215_664_901_532_9;
 
 /// By key: the shares of all keys up to it. One table serves every number of keys.
 static SUMS: LazyLock<Vec<f64>> = LazyLock::new(|| {
@@ -30,13 +29,13 @@ pub(super) struct Zipf {
 impl Zipf {
     pub(super) fn new(keys: u64) -> Self {
         let last = keys.saturating_sub(1) as usize;
-        Self { last, sum: SUMS.get(last).copied().unwrap_or_else(|| (keys as f64 + 0.5).ln() + GAMMA) }
+        Self { last, sum: SUMS.get(last).copied().unwrap_or_else(|| (keys as f64 + 0.5).ln() + EULER_GAMMA) }
     }
 
     pub(super) fn key(&self, random: &mut Random) -> usize {
         let point = random.share() * self.sum;
         let key = match SUMS.partition_point(|sum| *sum <= point) {
-            SUMMED => ((point - GAMMA).exp() - 0.5) as usize,
+            SUMMED => ((point - EULER_GAMMA).exp() - 0.5) as usize,
             key => key,
         };
         key.min(self.last)

@@ -145,7 +145,7 @@ impl Workload {
         }
         let login = basic_login(&self.settings).map(|login| ("authorization".to_owned(), Text(login)));
         let header = |(name, Text(value)): (String, Text)| {
-            let parsed = name.parse::<HeaderName>().ok().zip(value.parse::<HeaderValue>().ok());
+            let parsed = name.parse::<HeaderName>().ok().zip(HeaderValue::from_bytes(value.as_bytes()).ok());
             parsed.filter(|_| !value.contains("${")).ok_or_else(|| {
                 Mistake::at("headers", format!("beside a `scenario`, the header {name:?} must be plain text"))
             })

@@ -49,7 +49,7 @@ pub(crate) fn so_far(world: &World) -> Vec<Visited> {
             machine: names.iter().find(|name| world.machine_named(name) == Some(site.machine))?.clone(),
             is_before_the_load: site.visits_ms.first().is_some_and(|ms| *ms < load_ms),
             at_ms: site.visits_ms.iter().filter_map(|ms| ms.checked_sub(load_ms)).collect(),
-            call: Some(site.call).filter(|_| mask.secrets().hide(&site.name) == site.name)?,
+            call: (mask.secrets().hide(&site.name) == site.name).then_some(site.call)?,
         })
     };
     guest::sites::recorded().into_iter().filter_map(visited).collect()

@@ -246,7 +246,7 @@ fn parse_header(text: &str) -> anyhow::Result<(HeaderName, HeaderValue)> {
 
 /// A header value that `Debug` does not show.
 fn secret(text: &str) -> Option<HeaderValue> {
-    let mut value = HeaderValue::from_str(text).ok()?;
+    let mut value = HeaderValue::from_bytes(text.as_bytes()).ok()?;
     value.set_sensitive(true);
     Some(value)
 }
@@ -257,5 +257,16 @@ fn contents(text: &str) -> anyhow::Result<Vec<u8>> {
         None => Ok(text.into()),
         Some("-") => read_body(Ok(std::io::stdin())).context("cannot read standard input"),
         Some(file) => read_body(File::open(file)).with_context(|| format!("cannot read {file}")),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn the_value_of_a_header_may_be_any_text_without_control_characters() {
+        assert_eq!(parse_header("x-name: größe").unwrap().1.as_bytes(), "größe".as_bytes());
+        assert!(parse_header("x-name: one\nx-other: two").is_err());
     }
 }

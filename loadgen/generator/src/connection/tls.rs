@@ -18,6 +18,11 @@ use std::sync::{Arc, LazyLock, OnceLock};
 use std::time::Duration;
 use tokio_rustls::TlsConnector;
 
+#[allow(deprecated, reason = "a post-quantum key exchange would change what each handshake costs")]
+fn provider() -> CryptoProvider {
+    ring::default_provider()
+}
+
 /// The name of HTTP/2 in ALPN.
 pub(super) const HTTP2: &[u8] = b"h2";
 
@@ -77,7 +82,7 @@ impl Tls {
         // The parser's error would quote the file.
         let key = PrivateKeyDer::from_pem_slice(pem)
             .map_err(|_| "holds no private key in PEM format; name the key's file with --key")?;
-        let key = ring::default_provider().key_provider.load_private_key(key);
+        let key = provider().key_provider.load_private_key(key);
         let key = key.map_err(|error| format!("holds a key that cannot be used: {error}"))?;
         // Not rustls's own comparison: it reads no certificate of X.509 version 1, which `openssl x509 -req` makes
         // and servers accept.
@@ -106,7 +111,7 @@ impl Tls {
     }
 
     fn config(&self, insecure: bool, alpn: Alpn) -> Option<ClientConfig> {
-        let provider = Arc::new(ring::default_provider());
+        let provider = Arc::new(provider());
         let trusted = if insecure { None } else { Some(self.trusted.clone().or_else(|| SYSTEM.clone())?) };
         let builder = ClientConfig::builder_with_provider(provider.clone())
             .with_safe_default_protocol_versions()
@@ -191,8 +196,7 @@ impl Trusted {
     fn new(certificates: Vec<CertificateDer<'static>>) -> Option<Arc<Self>> {
         let mut roots = RootCertStore::empty();
         roots.add_parsable_certificates(certificates.iter().cloned());
-        let builder =
-            WebPkiServerVerifier::builder_with_provider(roots.into(), ring::default_provider().into());
+        let builder = WebPkiServerVerifier::builder_with_provider(roots.into(), provider().into());
         Some(Arc::new(Self { authorities: builder.build().ok()?, certificates }))
     }
 }

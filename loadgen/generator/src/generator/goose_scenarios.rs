@@ -192,7 +192,7 @@ impl Role {
                 + Duration::from_micros(request.response_time_fraction_us.into());
             // Goose rounds the start down to a millisecond.
             let sent = began.max(self.user.started + Duration::from_millis(request.elapsed));
-            let reason = Some(request.error.as_str()).filter(|_| request.update);
+            let reason = request.update.then_some(request.error.as_str());
             arrival.record(
                 &name(request, transaction),
                 sent..sent + took,

@@ -190,7 +190,7 @@ impl Options {
         if self.traceparent && self.headers.contains_key("traceparent") {
             return Err(refuse("--traceparent", "each request gets one of its own; leave out the header"));
         }
-        if HeaderValue::from_str(self.token()).is_err() {
+        if HeaderValue::from_bytes(self.token().as_bytes()).is_err() {
             return Err(refuse("--token", "contains characters that are not allowed in an HTTP header"));
         }
         match &self.workload {
@@ -294,7 +294,7 @@ impl Options {
     pub(crate) fn default_headers(&self) -> Result<HeaderMap, LoadError> {
         let mut headers = HeaderMap::new();
         headers.insert(header::USER_AGENT, HeaderValue::from_static(USER_AGENT));
-        let credentials = self.credentials()?.and_then(|text| HeaderValue::try_from(text).ok());
+        let credentials = self.credentials()?.and_then(|text| HeaderValue::from_bytes(text.as_bytes()).ok());
         headers.extend(credentials.map(|value| (header::AUTHORIZATION, value)));
         Ok(headers)
     }

@@ -417,7 +417,7 @@ fn header_name(name: &str, value: &Spanned<String>) -> Result<String, Fault> {
         if is_own { Err(format!("`{name}` is set automatically; leave it out")) } else { Ok(known) }
     });
     let known = known.map_err(|reason| Fault::at(value, reason))?;
-    match HeaderValue::from_str(value.get_ref()) {
+    match HeaderValue::from_bytes(value.get_ref().as_bytes()) {
         Ok(_) => Ok(known),
         Err(_) => Err(Fault::at(value, format!("`{name}` contains a control character"))),
     }

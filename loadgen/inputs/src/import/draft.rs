@@ -154,7 +154,9 @@ pub(super) enum Extraction {
 impl Step {
     /// Adds a header, unless the engine sets it. False if HTTP does not allow it.
     pub(super) fn add_header(&mut self, name: &str, value: Text) -> bool {
-        let (Ok(name), Ok(_)) = (name.parse::<HeaderName>(), value.to_string().parse::<HeaderValue>()) else {
+        let (Ok(name), Ok(_)) =
+            (name.parse::<HeaderName>(), HeaderValue::from_bytes(value.to_string().as_bytes()))
+        else {
             return false;
         };
         if !AUTOMATIC_HEADERS.contains(&name.as_str()) {

@@ -5,8 +5,8 @@
 //! and snapshots, as it is. It protects what leaves the cluster, not against who reads a node's disk. A
 //! random nonce is good for 2^32 encryptions under one key.
 
+use aes_gcm::Aes256Gcm;
 use aes_gcm::aead::{Aead, KeyInit};
-use aes_gcm::{Aes256Gcm, Nonce};
 
 const NONCE_BYTES: usize = 12;
 /// By how much the answer of `Encrypt` is longer than the image.
@@ -15,7 +15,7 @@ pub const ADDED_BYTES: usize = NONCE_BYTES + 16;
 /// Bytes in, nonce and ciphertext out. `nonce` must be fresh.
 pub fn encrypt(key: &[u8; 32], nonce: [u8; NONCE_BYTES], data: &[u8]) -> Result<Vec<u8>, String> {
     let cipher = Aes256Gcm::new(key.into());
-    let sealed = cipher.encrypt(Nonce::from_slice(&nonce), data);
+    let sealed = cipher.encrypt(&nonce.into(), data);
     let sealed = sealed.map_err(|_| "the data are too long for one encryption".to_owned())?;
     Ok([&nonce[..], &sealed].concat())
 }
@@ -23,8 +23,8 @@ pub fn encrypt(key: &[u8; 32], nonce: [u8; NONCE_BYTES], data: &[u8]) -> Result<
 /// What [`encrypt`] was given.
 pub fn decrypt(key: &[u8; 32], data: &[u8]) -> Result<Vec<u8>, String> {
     let wrong = || "the data are not what Encrypt answered under this cluster's key".to_owned();
-    let (nonce, sealed) = data.split_at_checked(NONCE_BYTES).ok_or_else(wrong)?;
-    Aes256Gcm::new(key.into()).decrypt(Nonce::from_slice(nonce), sealed).map_err(|_| wrong())
+    let (nonce, sealed) = data.split_first_chunk::<NONCE_BYTES>().ok_or_else(wrong)?;
+    Aes256Gcm::new(key.into()).decrypt(nonce.into(), sealed).map_err(|_| wrong())
 }
 
 #[cfg(test)]

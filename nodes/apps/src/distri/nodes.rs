@@ -162,9 +162,9 @@ pub async fn live(cluster: Cluster, address: String) {
     tracing::info!(address, key = hex::encode(&key), "node of the cloud");
     let _ = cloud.address.set(address.clone());
     let mut others: BTreeMap<String, Client> = BTreeMap::new();
-    for round in 0.. {
+    for round in (0..BEAT).cycle() {
         let id = cluster.node();
-        if id != 0 && round % BEAT == 0 {
+        if id != 0 && round == 0 {
             let name = cluster.options().name.clone();
             beat(&cluster, &Command::Node(NodeRow { id, name, address: address.clone(), key })).await;
         }

@@ -133,10 +133,10 @@ impl Wire {
     async fn over_http(&self, address: &str, request: &Request, limit: Instant) -> Result<Response, Failure> {
         let mut http = http::Request::post(uri(request));
         if !request.key.is_empty() {
-            http = http.header(crate::IDEMPOTENCY_KEY, &request.key);
+            http = http.header(crate::IDEMPOTENCY_KEY, request.key.as_bytes());
         }
         if let Some(token) = &self.options.token {
-            http = http.header(http::header::AUTHORIZATION, format!("Bearer {token}"));
+            http = http.header(http::header::AUTHORIZATION, format!("Bearer {token}").into_bytes());
         }
         let body = Bytes::from(request.data.clone());
         let http = http.body(body).map_err(|error| Failure::unsent(error.to_string()))?;

@@ -19,8 +19,9 @@ pub(super) fn fix_timeout(options: &ReplicaOptions, group: &mut Group) {
 /// that raft-rs's own random draw is never used and a simulation repeats.
 fn election_timeout(options: &ReplicaOptions, group: GroupId, term: u64) -> usize {
     let mut place = [0; 32];
-    for (slot, number) in place.chunks_exact_mut(8).zip([options.cluster, options.node, group, term]) {
-        slot.copy_from_slice(&number.to_le_bytes());
+    for (slot, number) in place.as_chunks_mut().0.iter_mut().zip([options.cluster, options.node, group, term])
+    {
+        *slot = number.to_le_bytes();
     }
     let draw = xxhash_rust::xxh3::xxh3_64(&place);
     let span = options.election_ticks.max(1);

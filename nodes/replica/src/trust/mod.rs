@@ -61,7 +61,7 @@ pub(crate) mod seal;
 #[cfg(test)]
 mod tests;
 
-use hmac::{Hmac, Mac};
+use hmac::{Hmac, KeyInit, Mac};
 use rt::net::TcpStream;
 use rt::tls::{Connection, Distrust, Mutual, Unaccepted};
 use serde::{Deserialize, Serialize};
@@ -135,7 +135,7 @@ impl Secret {
 /// HMAC-SHA256 over a label and parts, each with its length before it: no two lists have the same bytes.
 fn mac(key: &[u8], label: &str, parts: &[&[u8]]) -> [u8; 32] {
     // HMAC takes keys of any length: `None` cannot be.
-    let Ok(mut mac) = <Hmac<Sha256> as Mac>::new_from_slice(key) else { return [0; 32] };
+    let Ok(mut mac) = Hmac::<Sha256>::new_from_slice(key) else { return [0; 32] };
     for part in [label.as_bytes()].iter().chain(parts) {
         mac.update(&(part.len() as u64).to_le_bytes());
         mac.update(part);

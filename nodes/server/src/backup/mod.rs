@@ -165,8 +165,8 @@ struct Cluster<'a> {
 
 impl Cluster<'_> {
     fn request(&self, path: &str) -> Result<Request<Bytes>, Failure> {
-        let request =
-            Request::get(path).header(header::AUTHORIZATION, format!("Bearer {}", self.options.token));
+        let request = Request::get(path)
+            .header(header::AUTHORIZATION, format!("Bearer {}", self.options.token).into_bytes());
         request.body(Bytes::new()).map_err(|_| {
             let reason = "the token holds characters that no header may have".into();
             Failure::For(BackupError::Refused { host: "this program".into(), reason })

@@ -441,7 +441,7 @@ fn ask_node(ask: &Ask, method: http::Method, path: &str) -> anyhow::Result<ExitC
         let request = http::Request::builder()
             .method(method)
             .uri(path)
-            .header(http::header::AUTHORIZATION, format!("Bearer {}", ask.token))
+            .header(http::header::AUTHORIZATION, format!("Bearer {}", ask.token).into_bytes())
             .body(bytes::Bytes::new())?;
         let tls = ask.ca.as_deref().map(believing).transpose()?;
         let client = rt::http::Client::new(rt::http::ClientOptions::default()).with_tls(tls);

@@ -4,9 +4,9 @@ use super::parts::{Tone, badge};
 use crate::format::count;
 use crate::model::{LoadConsistency, LoadReport};
 use crate::verdict::consistency_held;
-use maud::{Markup, html};
+use maud::{Html, html};
 
-pub(super) fn panel(load: &LoadReport) -> Markup {
+pub(super) fn panel(load: &LoadReport) -> Html {
     if load.consistency.is_none() && load.unchecked.is_none() {
         return html! {};
     }
@@ -22,7 +22,7 @@ pub(super) fn panel(load: &LoadReport) -> Markup {
     }
 }
 
-fn figures(found: &LoadConsistency) -> Markup {
+fn figures(found: &LoadConsistency) -> Html {
     let most = found.acknowledged.saturating_add(found.unknown);
     let held = consistency_held(found);
     let (tone, word) = if held { (Tone::Good, "PASS") } else { (Tone::Bad, "FAIL") };
@@ -47,10 +47,10 @@ fn figures(found: &LoadConsistency) -> Markup {
     }
 }
 
-fn link(name: &str, value: u64) -> Markup {
+fn link(name: &str, value: u64) -> Html {
     html! { div.link { span.value { (count(value)) } span.name { (name) } } }
 }
 
-fn relation(held: bool) -> Markup {
+fn relation(held: bool) -> Html {
     html! { span class={ "relation " (if held { "good" } else { "bad" }) } { (if held { "≤" } else { "≰" }) } }
 }

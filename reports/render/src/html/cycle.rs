@@ -2,12 +2,12 @@
 
 use crate::cycle::Link;
 use crate::format::plural;
-use maud::{Markup, html};
+use maud::{Html, html};
 
 /// Mostly there are two or three.
 const MOST_LINKS: usize = 50;
 
-pub(super) fn drawing(cycle: &[Link<'_>]) -> Markup {
+pub(super) fn drawing(cycle: &[Link<'_>]) -> Html {
     html! {
         @if !cycle.is_empty() {
             details.window open {

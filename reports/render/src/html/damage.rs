@@ -2,9 +2,9 @@
 
 use super::parts::{prose, table};
 use crate::record::{Damage, Difference, Source};
-use maud::{Markup, html};
+use maud::{Html, html};
 
-pub(super) fn body(damage: &Damage) -> Markup {
+pub(super) fn body(damage: &Damage) -> Html {
     html! {
         p.remark { (prose(&damage.why)) }
         @for source in &damage.sources { (lines(source)) }
@@ -30,7 +30,7 @@ pub(super) fn body(damage: &Damage) -> Markup {
     }
 }
 
-fn lines(Source { role, frames }: &Source) -> Markup {
+fn lines(Source { role, frames }: &Source) -> Html {
     let Some((own, callers)) = frames.split_first() else { return html! {} };
     html! {
         p.label { (role) }
@@ -42,7 +42,7 @@ fn lines(Source { role, frames }: &Source) -> Markup {
     }
 }
 
-fn row(Difference { place, row, column, expected, found }: &Difference) -> Markup {
+fn row(Difference { place, row, column, expected, found }: &Difference) -> Html {
     let value = |value: &Option<String>| match value {
         Some(value) if !column.is_empty() => html! { code { (value) } },
         Some(_) if row.is_empty() => html! { "one more" },

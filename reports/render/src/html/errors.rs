@@ -5,7 +5,7 @@ use super::requests;
 use crate::by_request::{cause_text, steps};
 use crate::format::{count, percent};
 use crate::model::{LoadReport, StepBreakdown};
-use maud::{Markup, html};
+use maud::{Html, html};
 use std::cmp::Reverse;
 use std::collections::BTreeMap;
 
@@ -16,7 +16,7 @@ struct Row<'a> {
     reason: Option<&'a str>,
 }
 
-pub(super) fn panel(load: &LoadReport, breakdowns: &[StepBreakdown]) -> Markup {
+pub(super) fn panel(load: &LoadReport, breakdowns: &[StepBreakdown]) -> Html {
     let steps = steps(load, breakdowns);
     let mut sums: BTreeMap<(Option<&str>, &str), Row<'_>> = BTreeMap::new();
     for failed in steps.iter().flat_map(|view| view.failures()) {

@@ -4,9 +4,9 @@ use super::parts::{Tone, sign, table};
 use crate::extremes::Extremes;
 use crate::format::{capital, count, duration, list, percent};
 use crate::totals::{Campaign, FaultTotal, StateTotal};
-use maud::{Markup, html};
+use maud::{Html, html};
 
-pub(super) fn panel(campaign: &Campaign, worst: &Extremes) -> Markup {
+pub(super) fn panel(campaign: &Campaign, worst: &Extremes) -> Html {
     let toothless = campaign.toothless();
     let missing = &campaign.missing;
     let has_outages = !worst.by_fault.is_empty();
@@ -42,12 +42,12 @@ pub(super) fn panel(campaign: &Campaign, worst: &Extremes) -> Markup {
     }
 }
 
-fn notice(text: &str) -> Markup {
+fn notice(text: &str) -> Html {
     html! { p.notice.warn { (sign(Tone::Warn)) span { (text) } } }
 }
 
 /// The coverage points, and in how many seeds each was reached.
-fn states(states: &[StateTotal]) -> Markup {
+fn states(states: &[StateTotal]) -> Html {
     html! {
         div.panel {
             h3 { "Coverage points" }
@@ -66,7 +66,7 @@ fn states(states: &[StateTotal]) -> Markup {
 }
 
 /// `outage` is `None` if the table has no such column.
-fn row(fault: &FaultTotal, outage: Option<Option<&(u64, f64)>>) -> Markup {
+fn row(fault: &FaultTotal, outage: Option<Option<&(u64, f64)>>) -> Html {
     let share = if fault.fired == 0 { 0.0 } else { (fault.bit as f64 / fault.fired as f64).clamp(0.0, 1.0) };
     html! {
         tr.warn[fault.toothless()] {

@@ -9,7 +9,7 @@ use super::parts::figure;
 use crate::by_request::cause_text;
 use crate::format::{instant, rate};
 use crate::model::{Gauge, LoadReport, LoadSlice};
-use maud::{Markup, html};
+use maud::{Html, html};
 use std::collections::BTreeSet;
 
 /// Title and remark.
@@ -29,7 +29,7 @@ fn words(gauge: Gauge) -> (&'static str, &'static str) {
     }
 }
 
-pub(super) fn panel(load: &LoadReport, gauge: Gauge) -> Markup {
+pub(super) fn panel(load: &LoadReport, gauge: Gauge) -> Html {
     let (title, remark) = words(gauge);
     let (slices, width) = (&load.detail.slices, load.detail.slice_seconds());
     let readings = || slices.iter().filter_map(|slice| slice.gauges.get(&gauge)).flatten();

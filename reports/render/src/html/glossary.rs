@@ -2,7 +2,7 @@
 
 use crate::model::Report;
 use crate::totals::{Campaign, is_closed_loop};
-use maud::{Markup, html};
+use maud::{Html, html};
 
 type Terms = &'static [(&'static str, &'static str)];
 
@@ -79,7 +79,7 @@ const LIMITS: Terms = &[
     ("p50, p99, p99.9", "The latency that 50, 99 or 99.9 % of requests did not exceed."),
 ];
 
-pub(super) fn section(report: &Report) -> Markup {
+pub(super) fn section(report: &Report) -> Html {
     let campaign = report.simulation.as_ref().map(Campaign::of).unwrap_or_default();
     let is_closed = report.load.as_ref().map(|load| is_closed_loop(load.target_rps));
     let groups = [

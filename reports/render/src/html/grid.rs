@@ -6,13 +6,13 @@ use crate::coverage::quoted;
 use crate::format::{capital, count};
 use crate::model::SimulationReport;
 use crate::record::{Cell, Cost, Grid, Outcome, StepCost};
-use maud::{Markup, html};
+use maud::{Html, html};
 use std::collections::{BTreeMap, BTreeSet};
 
 /// With more kinds of trials than this, a cell has room only for its sign.
 const MOST_WORDED_COLUMNS: usize = 6;
 
-pub(super) fn section(simulation: &SimulationReport) -> Markup {
+pub(super) fn section(simulation: &SimulationReport) -> Html {
     let (grid, linked) = (simulation.record().grid, linked(simulation));
     let columns = grid.columns();
     // Each reason has a number, by which its cells point to it.
@@ -54,7 +54,7 @@ pub(super) fn section(simulation: &SimulationReport) -> Markup {
     }
 }
 
-fn legend() -> Markup {
+fn legend() -> Html {
     html! {
         p.remark.sign-legend {
             (badge(Tone::Good, "all passed")) (badge(Tone::Bad, "failed")) (badge(Tone::Warn, "not reached, or unconfirmed"))
@@ -63,7 +63,7 @@ fn legend() -> Markup {
     }
 }
 
-fn costs(grid: &Grid) -> Markup {
+fn costs(grid: &Grid) -> Html {
     html! {
         @if grid.costs.iter().any(|it| it.cost != Cost::default()) {
             section id="costs" {
@@ -81,7 +81,7 @@ fn costs(grid: &Grid) -> Markup {
     }
 }
 
-fn impossible(grid: &Grid) -> Markup {
+fn impossible(grid: &Grid) -> Html {
     let all = grid.impossible();
     html! {
         @if !all.is_empty() {
@@ -97,7 +97,7 @@ fn is_partial(cell: &Cell) -> bool {
 }
 
 /// The trials of one step and kind. The worst outcome stands for all, and a race has one for each rival.
-fn cell(cells: &[&Cell], number: &dyn Fn(&str) -> Option<usize>, linked: &[u64]) -> Markup {
+fn cell(cells: &[&Cell], number: &dyn Fn(&str) -> Option<usize>, linked: &[u64]) -> Html {
     let possible = Vec::from_iter(
         cells.iter().filter(|it| it.outcome != Outcome::NotPossible || it.lacks_overlap || it.is_unjudged),
     );

@@ -5,14 +5,14 @@ use crate::format::duration;
 use crate::model::{BuildInfo, Report, StepBreakdown};
 use crate::totals::failing;
 use crate::verdict::{Half, HalfVerdict, Verdict, correctness};
-use maud::{Markup, html};
+use maud::{Html, html};
 
 pub(super) fn panel(
     report: &Report,
     verdict: &Verdict,
     has_timeline: bool,
     breakdowns: &[StepBreakdown],
-) -> Markup {
+) -> Html {
     let has_requests = super::requests::has_panel(breakdowns);
     let kind = match (&report.simulation, &report.load) {
         (Some(_), None) => "Seedstorm simulation report",
@@ -61,7 +61,7 @@ pub(super) fn panel(
 }
 
 /// The simulation's answer; without a simulation that of the load's judges, if any looked.
-fn correct(report: &Report, verdict: &Verdict) -> Markup {
+fn correct(report: &Report, verdict: &Verdict) -> Html {
     let question = "Does it stay correct?";
     let (None, Some(load)) = (&report.simulation, &report.load) else {
         return half(question, "simulation", &verdict.simulation);
@@ -70,12 +70,12 @@ fn correct(report: &Report, verdict: &Verdict) -> Markup {
     answer(question, "Verdict of the checkers under load", Tone::of(verdict), verdict.label(), &sentence)
 }
 
-fn half(question: &str, name: &str, half: &Half) -> Markup {
+fn half(question: &str, name: &str, half: &Half) -> Html {
     let label = format!("Verdict of the {name}");
     answer(question, &label, Tone::of(half.verdict), half.verdict.label(), &half.sentence)
 }
 
-fn facts(report: &Report, verdict: &Verdict) -> Markup {
+fn facts(report: &Report, verdict: &Verdict) -> Html {
     let run = [
         ("Started", report.started_at.clone()),
         ("Duration", duration(report.elapsed_seconds)),
@@ -85,7 +85,7 @@ fn facts(report: &Report, verdict: &Verdict) -> Markup {
 }
 
 /// Where figures come from, and what else is to be known beside it.
-pub(super) fn build_and(build: &BuildInfo, more: &[(&str, String)]) -> Markup {
+pub(super) fn build_and(build: &BuildInfo, more: &[(&str, String)]) -> Html {
     let facts = [
         ("Commit", build.commit_text()),
         ("System file", build.system_file_hash().unwrap_or_default().to_owned()),
@@ -112,6 +112,6 @@ fn remarks(build: &BuildInfo, load: bool) -> Vec<&'static str> {
 }
 
 /// A verdict in the head line of a section.
-pub(super) fn section_title(title: &str, verdict: HalfVerdict) -> Markup {
+pub(super) fn section_title(title: &str, verdict: HalfVerdict) -> Html {
     html! { h2 { (title) " " (super::parts::badge(Tone::of(verdict), verdict.label())) } }
 }

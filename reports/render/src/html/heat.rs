@@ -7,7 +7,7 @@ use super::chart::scale::Scale;
 use super::over_time::{FRAME, faults, micros_tick, time_axis, time_scale};
 use super::parts::figure;
 use crate::model::{LoadDetail, LoadReport};
-use maud::{Markup, html};
+use maud::{Html, html};
 
 const TITLE: &str = "Latency heat map";
 /// From which share of its column a cell has a shade, its class, and its key.
@@ -18,7 +18,7 @@ const SHADES: [(f64, &str, &str); 4] = [
     (0.4, "heat-4", "40 % or more"),
 ];
 
-pub(super) fn panel(load: &LoadReport) -> Markup {
+pub(super) fn panel(load: &LoadReport) -> Html {
     let ranges = || load.detail.slices.iter().flat_map(|slice| slice.latencies.keys().copied());
     if ranges().next().is_none() {
         return html! {};

@@ -5,7 +5,7 @@ use super::parts::{due, table};
 use crate::format::duration;
 use crate::journey::{Reach, Stage, reached};
 use crate::verdict::correctness;
-use maud::{Markup, html};
+use maud::{Html, html};
 
 /// The page as one HTML file. `title` says whose stages they are.
 pub fn page(title: &str, stages: &[Stage]) -> String {
@@ -32,7 +32,7 @@ pub fn page(title: &str, stages: &[Stage]) -> String {
     document(title, &content)
 }
 
-fn row(reach: &Reach<'_>) -> Markup {
+fn row(reach: &Reach<'_>) -> Html {
     html! {
         tr {
             th scope="row" { (reach.stage.name) div.remark { (reach.stage.what) } }

@@ -3,11 +3,11 @@
 use super::parts::{Tone, badge, table};
 use crate::format::count;
 use crate::model::Judged;
-use maud::{Markup, html};
+use maud::{Html, html};
 use std::collections::BTreeSet;
 
 /// A column for each run, under its title.
-pub(super) fn panel(runs: &[(&str, &Judged)]) -> Markup {
+pub(super) fn panel(runs: &[(&str, &Judged)]) -> Html {
     let titles: Vec<&str> = ["Checker"].into_iter().chain(runs.iter().map(|run| run.0)).collect();
     let judges: BTreeSet<&str> = runs.iter().flat_map(|run| run.1.names()).collect();
     let rows = html! {
@@ -36,7 +36,7 @@ pub(super) fn panel(runs: &[(&str, &Judged)]) -> Markup {
     }
 }
 
-fn verdict(judged: &Judged, judge: &str) -> Markup {
+fn verdict(judged: &Judged, judge: &str) -> Html {
     if !judged.found_by(judge).is_empty() {
         badge(Tone::Bad, "FAIL")
     } else if judged.names().contains(judge) {

@@ -12,14 +12,14 @@ use super::parts::{figure, table};
 use crate::format::{percent, rate};
 use crate::model::{LoadReport, LoadStep, StepBreakdown};
 use crate::totals::{highest_carried, is_valid, percentiles};
-use maud::{Markup, html};
+use maud::{Html, html};
 
 /// Latency above.
 const UPPER: Frame = Frame { bottom: 138.0, ..Frame::HALF };
 /// Good answers below.
 const LOWER: Frame = Frame { top: 212.0, ..Frame::HALF };
 
-pub(super) fn panel(load: &LoadReport, breakdowns: &[StepBreakdown]) -> Markup {
+pub(super) fn panel(load: &LoadReport, breakdowns: &[StepBreakdown]) -> Html {
     let mut steps: Vec<&LoadStep> = load.steps.iter().filter(|step| step.target_rps > 0.0).collect();
     // One rate has no knee.
     if steps.iter().all(|step| step.target_rps == steps[0].target_rps) {
@@ -56,7 +56,7 @@ pub(super) fn panel(load: &LoadReport, breakdowns: &[StepBreakdown]) -> Markup {
     figure("Knee", remark, key, drawn)
 }
 
-fn rules(load: &LoadReport) -> Markup {
+fn rules(load: &LoadReport) -> Html {
     let rows = html! {
         @for knee in &load.knees {
             tr { th scope="row" { (knee.rule.name()) } td { (knee.text()) } }
@@ -66,7 +66,7 @@ fn rules(load: &LoadReport) -> Markup {
 }
 
 /// A band for each knee that is bounded on both sides.
-fn intervals(load: &LoadReport, x: &Scale) -> Markup {
+fn intervals(load: &LoadReport, x: &Scale) -> Html {
     let bands = load.knees.iter().filter_map(|knee| Some((x.at(knee.low_rps?)?, x.at(knee.high_rps?)?)));
     html! {
         @for (from, to) in bands {
@@ -76,7 +76,7 @@ fn intervals(load: &LoadReport, x: &Scale) -> Markup {
     }
 }
 
-fn upper(steps: &[&LoadStep], x: &Scale) -> Markup {
+fn upper(steps: &[&LoadStep], x: &Scale) -> Html {
     let all =
         steps.iter().flat_map(|step| [step.intended.p50_us, step.intended.p99_us, step.intended.p999_us]);
     let y = Scale::log_over(all.map(|value| value as f64), UPPER.upward());
@@ -90,7 +90,7 @@ fn upper(steps: &[&LoadStep], x: &Scale) -> Markup {
     }
 }
 
-fn lower(steps: &[&LoadStep], x: &Scale) -> Markup {
+fn lower(steps: &[&LoadStep], x: &Scale) -> Html {
     let shares = || steps.iter().map(|step| good_share(step)).filter(|share| share.is_finite());
     // From a round share below the least one, so that one lost percent can be seen.
     let least = shares().fold(100.0, f64::min);
@@ -115,7 +115,7 @@ fn place(x: &Scale, y: &Scale, step: &LoadStep, value: f64) -> Option<(f64, f64)
 }
 
 /// A line through the valid steps and a mark at every step.
-fn series(steps: &[&LoadStep], class: &str, place: impl Fn(&LoadStep) -> Option<(f64, f64)>) -> Markup {
+fn series(steps: &[&LoadStep], class: &str, place: impl Fn(&LoadStep) -> Option<(f64, f64)>) -> Html {
     let valid = steps.iter().filter(|step| is_valid(step));
     html! {
         path class={ "line " (class) } d=(line(valid.map(|step| place(step)).filter(Option::is_some))) {}

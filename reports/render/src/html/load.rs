@@ -8,14 +8,9 @@ use crate::format::{count, duration, micros_f64, percent, plural, rate};
 use crate::model::{Gauge, LoadReport, LoadStep, Report, StepBreakdown};
 use crate::totals::{self, errors, goodput, highest_carried, is_closed_loop, is_valid};
 use crate::verdict::{Half, consistency_held, reaches};
-use maud::{Markup, html};
+use maud::{Html, html};
 
-pub(super) fn section(
-    load: &LoadReport,
-    breakdowns: &[StepBreakdown],
-    half: &Half,
-    report: &Report,
-) -> Markup {
+pub(super) fn section(load: &LoadReport, breakdowns: &[StepBreakdown], half: &Half, report: &Report) -> Html {
     html! {
         section id="load" {
             (section_title("Load", half.verdict))
@@ -50,7 +45,7 @@ pub(super) fn section(
 }
 
 /// All on the same time axis.
-fn charts_over_time(load: &LoadReport) -> Markup {
+fn charts_over_time(load: &LoadReport) -> Html {
     html! {
         div id="over-time" {
             @if !load.seconds.is_empty() { (over_time::rates(load)) }
@@ -66,7 +61,7 @@ fn charts_over_time(load: &LoadReport) -> Markup {
     }
 }
 
-fn figures(load: &LoadReport, breakdowns: &[StepBreakdown]) -> Markup {
+fn figures(load: &LoadReport, breakdowns: &[StepBreakdown]) -> Html {
     let Some(view) = decisive(load, breakdowns) else { return html! {} };
     let (step, is_closed) = (view.step, is_closed_loop(load.target_rps));
     let best = highest_carried(load).filter(|_| !is_closed);
@@ -124,7 +119,7 @@ struct Rule {
     word: &'static str,
 }
 
-fn rules(load: &LoadReport) -> Markup {
+fn rules(load: &LoadReport) -> Html {
     html! {
         div.panel {
             h3 { "Criteria" }

@@ -6,7 +6,7 @@ use super::trend::chart;
 use crate::format::{count, rate};
 use crate::model::{LoadReport, LoadStep, Report};
 use crate::totals::{goodput, highest_carried, is_closed_loop, percentiles};
-use maud::{Markup, html};
+use maud::{Html, html};
 
 /// The page as one HTML file. The oldest report comes first; those without a load are left out.
 pub fn page(reports: &[Report]) -> String {
@@ -51,7 +51,7 @@ fn sustained(step: &LoadStep) -> f64 {
     if is_closed_loop(step.target_rps) { goodput(step) } else { step.target_rps }
 }
 
-fn row(number: u64, report: &Report, load: &LoadReport) -> Markup {
+fn row(number: u64, report: &Report, load: &LoadReport) -> Html {
     let best = highest_carried(load);
     html! {
         tr {

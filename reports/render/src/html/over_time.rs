@@ -8,7 +8,7 @@ use super::parts::figure;
 use crate::format::{NONE, count, instant, micros, micros_f64, rate};
 use crate::model::{Gauge, LoadReport, LoadSecond};
 use crate::terminal::DUE;
-use maud::{Markup, html};
+use maud::{Html, html};
 use std::collections::BTreeSet;
 
 /// Points that are drawn.
@@ -18,7 +18,7 @@ pub(super) const FRAME: Frame = Frame::HALF;
 const LEAST: f64 = 2.5;
 
 /// Offered, sent, answered, failed.
-pub(super) fn rates(load: &LoadReport) -> Markup {
+pub(super) fn rates(load: &LoadReport) -> Html {
     let (seconds, width) = thin::seconds(&load.seconds, MOST);
     let most = seconds.iter().flat_map(|second| [second.offered, second.sent, second.ok, second.failed]);
     let y = Scale::linear_to(most.map(|value| value as f64), FRAME.upward());
@@ -60,7 +60,7 @@ pub(super) fn rates(load: &LoadReport) -> Markup {
 }
 
 /// Median and 99th percentile from the due time and from sending.
-pub(super) fn latencies(load: &LoadReport) -> Markup {
+pub(super) fn latencies(load: &LoadReport) -> Html {
     let (seconds, width) = thin::seconds(&load.seconds, MOST);
     let all = seconds.iter().flat_map(|second| {
         [second.intended_p50_us, second.intended_p99_us, second.service_p50_us, second.service_p99_us]
@@ -104,7 +104,7 @@ pub(super) fn latencies(load: &LoadReport) -> Markup {
 }
 
 /// What went wrong on purpose, shaded over the whole height.
-pub(super) fn faults(load: &LoadReport, x: &Scale) -> Markup {
+pub(super) fn faults(load: &LoadReport, x: &Scale) -> Html {
     let (floor, ceiling) = FRAME.upward();
     html! {
         @for fault in &load.faults {

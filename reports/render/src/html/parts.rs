@@ -1,7 +1,7 @@
 //! Small parts that several panels use: verdict marks, figures, chart frames, commands.
 
 use crate::verdict::HalfVerdict;
-use maud::{Markup, html};
+use maud::{Html, html};
 
 /// How something is to be read; gives colour and sign, so that neither has to stand alone.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -34,7 +34,7 @@ impl Tone {
 }
 
 /// A small sign: tick, cross, exclamation mark or dash, each in a shape of its own.
-pub(super) fn sign(tone: Tone) -> Markup {
+pub(super) fn sign(tone: Tone) -> Html {
     html! {
         svg class={ "sign " (tone.class()) } viewBox="0 0 16 16" aria-hidden="true" {
             @match tone {
@@ -51,28 +51,28 @@ pub(super) fn sign(tone: Tone) -> Markup {
 }
 
 /// The note that belongs beside latencies.
-pub(super) fn due() -> Markup {
+pub(super) fn due() -> Html {
     html! { p.remark { (crate::terminal::DUE) } }
 }
 
 /// How a seed ended, as a badge.
-pub(super) fn seed_badge(seed: &crate::model::SeedResult) -> Markup {
+pub(super) fn seed_badge(seed: &crate::model::SeedResult) -> Html {
     let verdict = crate::verdict::of_run(seed, false);
     badge(Tone::of(verdict), verdict.label())
 }
 
 /// A sentence in which backticks mark code.
-pub(super) fn prose(text: &str) -> Markup {
+pub(super) fn prose(text: &str) -> Html {
     html! { @for (is_code, text) in crate::format::code_spans(text) { @if is_code { code { (text) } } @else { (text) } } }
 }
 
 /// A word in a tone.
-pub(super) fn badge(tone: Tone, word: &str) -> Markup {
+pub(super) fn badge(tone: Tone, word: &str) -> Html {
     html! { span class={ "badge " (tone.class()) } { (sign(tone)) (word) } }
 }
 
 /// An answer in large letters, below its question.
-pub(super) fn answer(question: &str, label: &str, tone: Tone, word: &str, sentence: &str) -> Markup {
+pub(super) fn answer(question: &str, label: &str, tone: Tone, word: &str, sentence: &str) -> Html {
     html! {
         section class={ "verdict " (tone.class()) } aria-label=(label) {
             div.question { (question) }
@@ -83,7 +83,7 @@ pub(super) fn answer(question: &str, label: &str, tone: Tone, word: &str, senten
 }
 
 /// One figure with its name and, where it helps, a remark.
-pub(super) fn tile(name: &str, value: &str, remark: &str, tone: Tone) -> Markup {
+pub(super) fn tile(name: &str, value: &str, remark: &str, tone: Tone) -> Html {
     html! {
         div class={ "tile " (tone.class()) } {
             div.name { (name) }
@@ -94,7 +94,7 @@ pub(super) fn tile(name: &str, value: &str, remark: &str, tone: Tone) -> Markup 
 }
 
 /// A chart with its heading, remark and key.
-pub(super) fn figure(title: &str, remark: &str, key: Markup, drawing: Markup) -> Markup {
+pub(super) fn figure(title: &str, remark: &str, key: Html, drawing: Html) -> Html {
     html! {
         figure.panel {
             figcaption { h3 { (title) } @if !remark.is_empty() { p.remark { (remark) } } }
@@ -105,7 +105,7 @@ pub(super) fn figure(title: &str, remark: &str, key: Markup, drawing: Markup) ->
 }
 
 /// A table. A title that begins with `#` stands over numbers.
-pub(super) fn table(titles: &[&str], rows: &Markup) -> Markup {
+pub(super) fn table(titles: &[&str], rows: &Html) -> Html {
     html! {
         div.scroll {
             table {
@@ -123,6 +123,6 @@ pub(super) fn table(titles: &[&str], rows: &Markup) -> Markup {
 }
 
 /// A command to copy, below its label; nothing if there is none. One click selects it; the script adds a button.
-pub(super) fn command(label: &str, text: &str) -> Markup {
+pub(super) fn command(label: &str, text: &str) -> Html {
     html! { @if !text.is_empty() { p.label { (prose(label)) } div.command { code { (text) } } } }
 }

@@ -10,7 +10,7 @@ use crate::by_request::pace;
 use crate::format::{micros, rate};
 use crate::model::{LatencySummary, LoadReport, LoadStep};
 use crate::totals::{is_closed_loop, is_valid};
-use maud::{Markup, html};
+use maud::{Html, html};
 
 const FRAME: Frame = Frame { right: 74.0, ..Frame::HALF };
 /// The axis ends at 99.99 % or, with enough values, at 99.999 %.
@@ -21,7 +21,7 @@ const NINES: [f64; 6] = [1.0, 10.0, 1e2, 1e3, 1e4, 1e5];
 /// A step's curve: (1 / (1 - p), value).
 type Curve<'a> = (&'a LoadStep, Vec<(f64, f64)>);
 
-pub(super) fn panel(load: &LoadReport) -> Markup {
+pub(super) fn panel(load: &LoadReport) -> Html {
     let curves = load.steps.iter().map(|step| (step, places(&step.intended)));
     let curves: Vec<Curve> = curves.filter(|(_, curve)| !curve.is_empty()).collect();
     if curves.is_empty() {

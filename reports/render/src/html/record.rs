@@ -6,10 +6,10 @@ use crate::format::{capital, count, duration, plural};
 use crate::model::SimulationReport;
 use crate::overview::overview;
 use crate::record::Rate;
-use maud::{Markup, html};
+use maud::{Html, html};
 use std::collections::BTreeMap;
 
-pub(super) fn overview_panel(simulation: &SimulationReport) -> Markup {
+pub(super) fn overview_panel(simulation: &SimulationReport) -> Html {
     let (items, linked) = (overview(simulation), linked(simulation));
     html! {
         @if !items.is_empty() {
@@ -35,7 +35,7 @@ pub(super) fn overview_panel(simulation: &SimulationReport) -> Markup {
     }
 }
 
-pub(super) fn checks_panel(simulation: &SimulationReport) -> Markup {
+pub(super) fn checks_panel(simulation: &SimulationReport) -> Html {
     let (mut checks, mut ends) = (BTreeMap::<_, (u64, u64, f64)>::new(), BTreeMap::new());
     let mut rates = BTreeMap::<_, Vec<u64>>::new();
     for (seed, record) in simulation.seeds.iter().map(|seed| (seed.seed, seed.record())) {
@@ -89,7 +89,7 @@ pub(super) fn checks_panel(simulation: &SimulationReport) -> Markup {
 }
 
 /// By workload and offered rate, what each run has delivered.
-fn rates_panel(rates: &BTreeMap<(String, u64), Vec<u64>>) -> Markup {
+fn rates_panel(rates: &BTreeMap<(String, u64), Vec<u64>>) -> Html {
     let rows = html! {
         @for ((workload, offered), delivered) in rates {
             tr {

@@ -5,14 +5,14 @@ use crate::by_request::{EVENT_TITLES, REQUEST_TITLES, StepView, decisive, found_
 use crate::format::micros;
 use crate::model::{LoadReport, StepBreakdown};
 use crate::totals::is_valid;
-use maud::{Markup, html};
+use maud::{Html, html};
 
 /// A single request has the figures of its step.
 pub(super) fn has_panel(breakdowns: &[StepBreakdown]) -> bool {
     breakdowns.iter().any(|breakdown| breakdown.requests.len() > 1)
 }
 
-pub(super) fn panel(load: &LoadReport, breakdowns: &[StepBreakdown]) -> Markup {
+pub(super) fn panel(load: &LoadReport, breakdowns: &[StepBreakdown]) -> Html {
     let Some(shown) = decisive(load, breakdowns).filter(|_| has_panel(breakdowns)) else { return html! {} };
     let title = |view: &StepView<'_>| {
         format!("{}{}", view.title(load), if is_valid(view.step) { "" } else { ", INVALID" })
@@ -30,7 +30,7 @@ pub(super) fn panel(load: &LoadReport, breakdowns: &[StepBreakdown]) -> Markup {
 }
 
 /// Of server-sent events, if there are any.
-pub(super) fn events(load: &LoadReport, breakdowns: &[StepBreakdown]) -> Markup {
+pub(super) fn events(load: &LoadReport, breakdowns: &[StepBreakdown]) -> Html {
     let Some(view) = decisive(load, breakdowns).filter(|it| !it.events().is_empty()) else { return html! {} };
     let figures = EVENT_TITLES.map(|title| format!("#{title}"));
     let titles = Vec::from_iter(["Request"].into_iter().chain(figures.iter().map(String::as_str)));
@@ -49,7 +49,7 @@ pub(super) fn events(load: &LoadReport, breakdowns: &[StepBreakdown]) -> Markup 
 }
 
 /// The slowest requests of all steps.
-pub(super) fn traces(load: &LoadReport, breakdowns: &[StepBreakdown]) -> Markup {
+pub(super) fn traces(load: &LoadReport, breakdowns: &[StepBreakdown]) -> Html {
     let Some(shown) = decisive(load, breakdowns).filter(|it| !it.slowest().is_empty()) else {
         return html! {};
     };
@@ -73,7 +73,7 @@ pub(super) fn traces(load: &LoadReport, breakdowns: &[StepBreakdown]) -> Markup 
     }
 }
 
-fn of_step(view: &StepView<'_>) -> Markup {
+fn of_step(view: &StepView<'_>) -> Html {
     let has_limits = is_valid(view.step) && view.limits().iter().any(|limit| limit.request.is_some());
     let figures = REQUEST_TITLES.map(|title| format!("#{title}"));
     let titles = ["Request"].into_iter().chain(figures.iter().map(String::as_str));

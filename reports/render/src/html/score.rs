@@ -5,7 +5,7 @@ use super::header::build_and;
 use super::parts::{Tone, answer, badge};
 use crate::format::{NONE, capital, count, plural, rate};
 use crate::mutants::{MutantCampaign, MutantReport, MutantScore, ShrunkCase};
-use maud::{Markup, html};
+use maud::{Html, html};
 
 /// The page as one HTML file.
 pub fn page(report: &MutantReport) -> String {
@@ -37,7 +37,7 @@ pub fn page(report: &MutantReport) -> String {
     document("Seedstorm: detection score", &content)
 }
 
-fn head(report: &MutantReport, found: usize, missed: usize) -> Markup {
+fn head(report: &MutantReport, found: usize, missed: usize) -> Html {
     let tone = if missed == 0 { Tone::Good } else { Tone::Warn };
     let word = format!("{found} of {}", found + missed);
     html! {
@@ -65,7 +65,7 @@ fn head(report: &MutantReport, found: usize, missed: usize) -> Markup {
 }
 
 /// What was found where no bug had been put in.
-fn control(control: Option<&MutantCampaign>) -> Markup {
+fn control(control: Option<&MutantCampaign>) -> Html {
     let ask = |tone, word, sentence: &str| {
         answer("Are there false alarms without a bug?", "Control without a bug", tone, word, sentence)
     };
@@ -81,7 +81,7 @@ fn control(control: Option<&MutantCampaign>) -> Markup {
     }
 }
 
-fn card(mutant: &MutantScore) -> Markup {
+fn card(mutant: &MutantScore) -> Html {
     let tried = mutant.campaigns.iter().map(|campaign| campaign.seeds).sum();
     html! {
         article.panel.card.warn id={ "bug-" (mutant.name) } {
@@ -103,7 +103,7 @@ fn slowness(mutant: &MutantScore, strategies: &[&str]) -> f64 {
     strategies.iter().find_map(|strategy| mutant.seeds(strategy)).map_or(0.0, |[median, ..]| median)
 }
 
-fn table(found: &[&MutantScore], strategies: &[&str]) -> Markup {
+fn table(found: &[&MutantScore], strategies: &[&str]) -> Html {
     let seeds =
         found.iter().flat_map(|mutant| strategies.iter().filter_map(move |strategy| mutant.seeds(strategy)));
     let is_shrunk = found.iter().any(|mutant| mutant.shrunk().is_some());
@@ -142,7 +142,7 @@ fn titled(strategy: &str, what: &str) -> String {
     if strategy.is_empty() { capital(what) } else { format!("{strategy}: {what}") }
 }
 
-fn row(mutant: &MutantScore, strategies: &[&str], most: f64, is_shrunk: bool) -> Markup {
+fn row(mutant: &MutantScore, strategies: &[&str], most: f64, is_shrunk: bool) -> Html {
     let judges = mutant.found_by();
     let evidence = mutant.campaigns.iter().map(|campaign| &campaign.evidence).find(|text| !text.is_empty());
     html! {
@@ -173,12 +173,12 @@ fn row(mutant: &MutantScore, strategies: &[&str], most: f64, is_shrunk: bool) ->
 }
 
 /// How many campaigns found it, of those that were begun.
-fn campaigns((finds, begun): (u64, u64), label: &str) -> Markup {
+fn campaigns((finds, begun): (u64, u64), label: &str) -> Html {
     html! { td data-label=(label) data-value=(finds) { (finds) " " span.remark { "of " (begun) } } }
 }
 
 /// What is left of the first failing case.
-fn left(case: Option<ShrunkCase>) -> Markup {
+fn left(case: Option<ShrunkCase>) -> Html {
     let Some(ShrunkCase { faults_before, faults, lines }) = case else {
         return html! {
             td data-label="Faults left" data-value="Infinity" { (NONE) }
@@ -192,7 +192,7 @@ fn left(case: Option<ShrunkCase>) -> Markup {
 }
 
 /// Median and range; a bar as well, where the longest one is known.
-fn figure(spread: Option<[f64; 3]>, label: &str, most: Option<f64>) -> Markup {
+fn figure(spread: Option<[f64; 3]>, label: &str, most: Option<f64>) -> Html {
     let Some([median, least, highest]) = spread else {
         // It sorts behind all others.
         return html! { td data-label=(label) data-value="Infinity" { (NONE) } };

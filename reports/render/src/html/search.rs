@@ -6,10 +6,10 @@ use crate::format::{count, duration, list};
 use crate::model::SimulationReport;
 use crate::record::SearchRecord;
 use crate::totals::Campaign;
-use maud::{Markup, html};
+use maud::{Html, html};
 use std::collections::{BTreeMap, BTreeSet};
 
-pub(super) fn panel(simulation: &SimulationReport, campaign: &Campaign) -> Markup {
+pub(super) fn panel(simulation: &SimulationReport, campaign: &Campaign) -> Html {
     let (search, mut found) = (simulation.record().search, BTreeMap::<_, BTreeSet<u64>>::new());
     for (number, cause) in (1..).zip(causes(simulation)).filter(|(_, cause)| cause.signature().is_some()) {
         for origin in cause.others.iter().chain([&cause.shown]).filter_map(|seed| seed.record().origin) {
@@ -44,7 +44,7 @@ pub(super) fn panel(simulation: &SimulationReport, campaign: &Campaign) -> Marku
     }
 }
 
-fn untried(search: &SearchRecord, campaign: &Campaign) -> Markup {
+fn untried(search: &SearchRecord, campaign: &Campaign) -> Html {
     let was_injected = |kind: &str| campaign.faults.iter().any(|it| it.kind == kind && it.fired > 0);
     let kinds = Vec::from_iter(search.kinds.iter().map(String::as_str).filter(|kind| !was_injected(kind)));
     let (lists, sites) =

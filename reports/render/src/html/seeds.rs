@@ -9,12 +9,12 @@ use super::violations::linked;
 use crate::format::count;
 use crate::model::{SeedResult, SeedVerdict, SimulationReport};
 use crate::totals::Campaign;
-use maud::{Markup, html};
+use maud::{Html, html};
 
 /// Up to here every seed carries its hash and its replay command.
 const MOST_DETAILED: usize = 2_000;
 
-pub(super) fn panel(simulation: &SimulationReport, campaign: &Campaign) -> Markup {
+pub(super) fn panel(simulation: &SimulationReport, campaign: &Campaign) -> Html {
     let linked = linked(simulation);
     let detailed = simulation.seeds.len() <= MOST_DETAILED;
     let summary = format!(
@@ -67,7 +67,7 @@ fn size(seeds: usize) -> &'static str {
     }
 }
 
-fn cell(seed: &SeedResult, detailed: bool, linked: &[u64]) -> Markup {
+fn cell(seed: &SeedResult, detailed: bool, linked: &[u64]) -> Html {
     let (tone, word) = match seed.verdict {
         SeedVerdict::Held if seed.is_set_aside() => (Tone::Quiet, "set aside as known"),
         SeedVerdict::Held => (Tone::Good, "passed"),

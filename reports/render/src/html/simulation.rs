@@ -10,14 +10,14 @@ use crate::format::{capital, count, duration, list, percent, plural, rate};
 use crate::model::SimulationReport;
 use crate::totals::Campaign;
 use crate::verdict::Half;
-use maud::{Markup, html};
+use maud::{Html, html};
 
 pub(super) fn section(
     simulation: &SimulationReport,
     half: &Half,
     embedded: Option<Embedded<'_>>,
     exists: Exists<'_>,
-) -> Markup {
+) -> Html {
     let (campaign, has_trials) = (Campaign::of(simulation), !simulation.record().grid.is_empty());
     let failures = violations::panel(simulation, embedded, exists);
     let details = html! {
@@ -48,7 +48,7 @@ pub(super) fn section(
     }
 }
 
-fn remarks(simulation: &SimulationReport) -> Markup {
+fn remarks(simulation: &SimulationReport) -> Html {
     let (remarks, digest) = (simulation.remarks(), simulation.digest());
     let tone = |is_warning| sign(if is_warning { Tone::Warn } else { Tone::Quiet });
     let notes =
@@ -82,7 +82,7 @@ fn remarks(simulation: &SimulationReport) -> Markup {
     }
 }
 
-fn figures(simulation: &SimulationReport, campaign: &Campaign) -> Markup {
+fn figures(simulation: &SimulationReport, campaign: &Campaign) -> Html {
     let ran = simulation.ran();
     let tone = |number: usize, tone: Tone| if number == 0 { Tone::Quiet } else { tone };
     let held = campaign.held;

@@ -4,9 +4,9 @@ use super::parts::{Tone, badge, table};
 use crate::by_request::{found_text, steps};
 use crate::model::{LimitResult, LoadReport, StepBreakdown};
 use crate::totals::is_valid;
-use maud::{Markup, html};
+use maud::{Html, html};
 
-pub(super) fn panel(load: &LoadReport, breakdowns: &[StepBreakdown]) -> Markup {
+pub(super) fn panel(load: &LoadReport, breakdowns: &[StepBreakdown]) -> Html {
     let steps = steps(load, breakdowns);
     let results: Vec<Vec<LimitResult>> = steps.iter().map(|view| view.limits()).collect();
     let Some(limits) = results.first().filter(|limits| !limits.is_empty()) else { return html! {} };
@@ -31,7 +31,7 @@ pub(super) fn panel(load: &LoadReport, breakdowns: &[StepBreakdown]) -> Markup {
     }
 }
 
-fn cell(limit: &LimitResult, is_valid: bool) -> Markup {
+fn cell(limit: &LimitResult, is_valid: bool) -> Html {
     let (tone, word) = match (is_valid, limit.held) {
         (false, _) => (Tone::Warn, "INVALID"),
         (true, true) => (Tone::Good, "PASS"),

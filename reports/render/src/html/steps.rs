@@ -5,12 +5,12 @@ use crate::by_request::{counted, steps};
 use crate::format::{NONE, count, cpus, duration, percent, rate};
 use crate::model::{LoadReport, LoadStep, StepBreakdown, Validity};
 use crate::totals::{error_classes, errors, goodput, is_closed_loop, is_valid, percentiles};
-use maud::{Markup, html};
+use maud::{Html, html};
 
 /// Columns that every table has.
 const COLUMNS: usize = 18;
 
-pub(super) fn panel(load: &LoadReport, breakdowns: &[StepBreakdown]) -> Markup {
+pub(super) fn panel(load: &LoadReport, breakdowns: &[StepBreakdown]) -> Html {
     if load.steps.is_empty() {
         return html! {};
     }
@@ -37,7 +37,7 @@ pub(super) fn panel(load: &LoadReport, breakdowns: &[StepBreakdown]) -> Markup {
 }
 
 /// Without a schedule nothing is late or queued.
-fn closed_loop(load: &LoadReport, breakdowns: &[StepBreakdown]) -> Markup {
+fn closed_loop(load: &LoadReport, breakdowns: &[StepBreakdown]) -> Html {
     let offered = format!("#{}", counted(load, breakdowns));
     let titles =
         ["Load", &offered, "#ok/s", "#errors", "#p50", "#p99", "#p99.9", "#generator CPUs", "Verdict"];
@@ -72,7 +72,7 @@ fn held_for(load: &LoadReport) -> String {
     }
 }
 
-fn head(has_cpus: bool) -> Markup {
+fn head(has_cpus: bool) -> Html {
     let groups = [
         ("Rate", 2),
         ("Sent", 1),
@@ -116,7 +116,7 @@ fn head(has_cpus: bool) -> Markup {
     }
 }
 
-fn row(step: &LoadStep, has_cpus: bool) -> Markup {
+fn row(step: &LoadStep, has_cpus: bool) -> Html {
     let remarks = remarks(step);
     html! {
         tr.has-remark[!remarks.is_empty()] {
@@ -162,7 +162,7 @@ fn figures(step: &LoadStep) -> [String; 15] {
     ]
 }
 
-fn generator(step: &LoadStep) -> Markup {
+fn generator(step: &LoadStep) -> Html {
     match (is_valid(step), step.is_sustained_late()) {
         (false, _) => badge(Tone::Warn, "INVALID"),
         (true, true) => badge(Tone::Warn, "LATE"),
@@ -170,7 +170,7 @@ fn generator(step: &LoadStep) -> Markup {
     }
 }
 
-fn service(step: &LoadStep) -> Markup {
+fn service(step: &LoadStep) -> Html {
     match (is_valid(step), step.carried) {
         (false, _) => badge(Tone::Quiet, "no verdict"),
         (true, true) => badge(Tone::Good, "sustained"),

@@ -8,12 +8,12 @@ use super::over_time::{FRAME, time_axis};
 use super::parts::{command, figure};
 use crate::format::rate;
 use crate::record::{Curve, Second};
-use maud::{Markup, html};
+use maud::{Html, html};
 
 /// Its class, its label, and its value in a second.
 type Series<'a> = (&'static str, &'a str, fn(&Second) -> f64);
 
-fn chart(curve: &Curve, [title, remark, unit]: [&str; 3], all: &[Series<'_>]) -> Markup {
+fn chart(curve: &Curve, [title, remark, unit]: [&str; 3], all: &[Series<'_>]) -> Html {
     let x = Scale::linear(0.0, curve.seconds.len() as f64, FRAME.across());
     let y = Scale::linear_to(all.iter().flat_map(|(.., of)| curve.seconds.iter().map(of)), FRAME.upward());
     let seconds =
@@ -37,7 +37,7 @@ fn chart(curve: &Curve, [title, remark, unit]: [&str; 3], all: &[Series<'_>]) ->
     figure(title, remark, key, svg(FRAME, title, drawing))
 }
 
-pub(super) fn charts(curve: &Curve) -> Markup {
+pub(super) fn charts(curve: &Curve) -> Html {
     let which = curve.request.as_ref().map_or("All requests.".to_owned(), |name| format!("Only {name}."));
     let load: [Series<'_>; 2] =
         [("c-sent", "offered", |it| it.offered as f64), ("c-ok", "served", |it| it.served as f64)];

@@ -9,7 +9,7 @@ use super::parts::figure;
 use crate::format::instant;
 use crate::model::{Leadership, LoadReport};
 use crate::slices::MOST_LEADERSHIPS;
-use maud::{Markup, html};
+use maud::{Html, html};
 use std::collections::BTreeSet;
 
 const TITLE: &str = "Leaders and terms";
@@ -18,7 +18,7 @@ const BAR: f64 = 24.0;
 /// Width of a digit in it, on a phone.
 const DIGIT: f64 = 11.0;
 
-pub(super) fn panel(load: &LoadReport) -> Markup {
+pub(super) fn panel(load: &LoadReport) -> Html {
     let all = &load.detail.leaderships;
     let groups: BTreeSet<u64> = all.iter().map(|led| led.group).collect();
     let Some(last) = groups.last() else { return html! {} };
@@ -43,7 +43,7 @@ pub(super) fn panel(load: &LoadReport) -> Markup {
     figure(TITLE, &remark, legend(&key), svg(FRAME, TITLE, drawing))
 }
 
-fn bar(led: &Leadership, class: &str, x: &Scale, y: &Scale) -> Option<Markup> {
+fn bar(led: &Leadership, class: &str, x: &Scale, y: &Scale) -> Option<Html> {
     let (from, middle) = (x.at(led.from_seconds)?, y.at(led.group as f64)?);
     let width = (x.at(led.to_seconds)? - from).max(1.5);
     let term = led.term.to_string();

@@ -5,7 +5,7 @@ use super::parts::table;
 use crate::causes::{Cause, causes};
 use crate::format::{NONE, count, instant, plural};
 use crate::model::{SeedResult, SimulationReport};
-use maud::{Markup, html};
+use maud::{Html, html};
 
 /// Rows in a table of faults.
 const MOST_FAULTS: usize = 40;
@@ -48,7 +48,7 @@ impl<'a> Embedded<'a> {
     }
 
     /// The frame. Its name tells the timeline's script to leave out what the report already says.
-    pub(super) fn frame(self) -> Markup {
+    pub(super) fn frame(self) -> Html {
         let title = format!("Timeline of seed {}", self.seed.seed);
         let is_tall = self.seed.timeline.as_ref().is_some_and(|timeline| timeline.nodes.len() > FEW_MACHINES);
         html! {
@@ -59,7 +59,7 @@ impl<'a> Embedded<'a> {
 }
 
 /// The faults of a seed in the order in which they began; nothing if it kept none.
-pub(super) fn faults(seed: &SeedResult) -> Markup {
+pub(super) fn faults(seed: &SeedResult) -> Html {
     let mut faults: Vec<_> = seed.timeline.iter().flat_map(|timeline| &timeline.faults).collect();
     if faults.is_empty() {
         return html! {};

@@ -8,7 +8,7 @@ use super::document::document;
 use super::parts::{Tone, badge, figure, table, tile};
 use crate::format::{count, duration, plural, rate};
 use crate::trend::{CaseState, CommitTotal, KnownCase, Trend};
-use maud::{Markup, html};
+use maud::{Html, html};
 
 /// The page as one HTML file.
 pub fn page(trend: &Trend) -> String {
@@ -47,7 +47,7 @@ pub fn page(trend: &Trend) -> String {
     document("Seedstorm: campaigns over time", &content)
 }
 
-fn tiles(trend: &Trend) -> Markup {
+fn tiles(trend: &Trend) -> Html {
     let seeds: u64 = trend.campaigns.iter().map(|campaign| campaign.seeds).sum();
     let cases = |state| trend.cases.iter().filter(|case| case.state == state).count() as u64;
     let fail = cases(CaseState::Fails);
@@ -63,7 +63,7 @@ fn tiles(trend: &Trend) -> Markup {
 }
 
 /// A figure over time, with a text for each point, the oldest on the left. What is no number is a gap.
-pub(super) fn chart(points: &[(String, f64)], title: &str, unit: &str, class: &'static str) -> Markup {
+pub(super) fn chart(points: &[(String, f64)], title: &str, unit: &str, class: &'static str) -> Html {
     let frame = Frame::HALF;
     let x = Scale::linear(1.0, points.len() as f64, frame.across());
     let y = Scale::linear_to(points.iter().map(|point| point.1), frame.upward());
@@ -98,7 +98,7 @@ fn bugs_found(total: &CommitTotal) -> f64 {
 }
 
 /// The first score, and each that differs from the one before it.
-fn scores(totals: &[CommitTotal]) -> Markup {
+fn scores(totals: &[CommitTotal]) -> Html {
     let mut scores: Vec<_> = totals.iter().filter_map(|total| total.score.as_ref()).collect();
     scores.dedup_by(|later, earlier| later.bugs == earlier.bugs);
     html! {
@@ -116,7 +116,7 @@ fn scores(totals: &[CommitTotal]) -> Markup {
     }
 }
 
-fn commits(totals: &[CommitTotal]) -> Markup {
+fn commits(totals: &[CommitTotal]) -> Html {
     let titles =
         ["#No.", "Commit", "First campaign", "#Seeds", "#Failed", "#Harness faults", "#Duration", "#Seeds/s"];
     html! {
@@ -140,7 +140,7 @@ fn commits(totals: &[CommitTotal]) -> Markup {
     }
 }
 
-fn cases(cases: &[KnownCase]) -> Markup {
+fn cases(cases: &[KnownCase]) -> Html {
     html! {
         div.panel {
             h3 { "Cases" }
@@ -160,7 +160,7 @@ fn cases(cases: &[KnownCase]) -> Markup {
     }
 }
 
-fn state(state: CaseState) -> Markup {
+fn state(state: CaseState) -> Html {
     match state {
         CaseState::Fails => badge(Tone::Bad, "fails"),
         CaseState::Fixed => badge(Tone::Good, "fixed"),

@@ -5,9 +5,9 @@ use crate::format::NONE;
 use crate::model::{LoadFault, LoadReport};
 use crate::totals::{fault_figures, fault_name, new_leader};
 use crate::verdict::writes;
-use maud::{Markup, html};
+use maud::{Html, html};
 
-pub(super) fn panel(load: &LoadReport) -> Markup {
+pub(super) fn panel(load: &LoadReport) -> Html {
     let writes = writes(load);
     html! {
         div.panel id="faults" {
@@ -18,7 +18,7 @@ pub(super) fn panel(load: &LoadReport) -> Markup {
 }
 
 /// The table, with its heading.
-pub(super) fn costs(faults: &[LoadFault]) -> Markup {
+pub(super) fn costs(faults: &[LoadFault]) -> Html {
     let mut titles =
         vec!["Fault", "#began", "#lasted", "#outage", "#next success", "#p99", "#failed", "#recovered"];
     let has_leaders = faults.iter().any(|fault| fault.new_leader.is_some());
@@ -36,7 +36,7 @@ pub(super) fn costs(faults: &[LoadFault]) -> Markup {
     }
 }
 
-fn row(fault: &LoadFault, all: &[LoadFault], has_leaders: bool) -> Markup {
+fn row(fault: &LoadFault, all: &[LoadFault], has_leaders: bool) -> Html {
     html! {
         tr {
             th scope="row" { (fault_name(fault)) }

@@ -12,12 +12,12 @@ use crate::format::{count, micros_f64, rate};
 use crate::model::{LoadReport, StepBreakdown};
 use crate::record::usage::{MachineUsage, TimeSpent, Usage};
 use crate::totals::highest_carried;
-use maud::{Markup, html};
+use maud::{Html, html};
 
 const FRAME: Frame = Frame { height: 260.0, ..Frame::HALF };
 const MIB: f64 = 1_048_576.0;
 
-pub(super) fn bottleneck(load: &LoadReport, breakdowns: &[StepBreakdown]) -> Markup {
+pub(super) fn bottleneck(load: &LoadReport, breakdowns: &[StepBreakdown]) -> Html {
     let Some((_, found)) = shown(load, breakdowns) else { return html! {} };
     html! {
         div.panel id="bottleneck" {
@@ -28,7 +28,7 @@ pub(super) fn bottleneck(load: &LoadReport, breakdowns: &[StepBreakdown]) -> Mar
     }
 }
 
-pub(super) fn left_out(breakdowns: &[StepBreakdown]) -> Markup {
+pub(super) fn left_out(breakdowns: &[StepBreakdown]) -> Html {
     let sentences = crate::bottleneck::left_out(breakdowns);
     html! {
         @if !sentences.is_empty() {
@@ -47,7 +47,7 @@ fn observed<'a>(load: &'a LoadReport, breakdowns: &'a [StepBreakdown]) -> Vec<(S
         .collect()
 }
 
-pub(super) fn panels(load: &LoadReport, breakdowns: &[StepBreakdown]) -> Markup {
+pub(super) fn panels(load: &LoadReport, breakdowns: &[StepBreakdown]) -> Html {
     let all = observed(load, breakdowns);
     let knee = highest_carried(load).and_then(|step| all.iter().find(|it| std::ptr::eq(it.0.step, step)));
     let beyond =
@@ -70,7 +70,7 @@ fn chart(
     all: &[(StepView<'_>, &Usage)],
     (title, unit): (&str, &str),
     value: fn(&MachineUsage) -> f64,
-) -> Markup {
+) -> Html {
     let mut rates = Vec::from_iter(all.iter().map(|it| it.0.step.target_rps).filter(|it| *it > 0.0));
     rates.sort_by(f64::total_cmp);
     rates.dedup();
@@ -116,7 +116,7 @@ fn seconds(value: f64) -> String {
     micros_f64(value * 1e6)
 }
 
-fn of_step(at: &str, usage: &Usage) -> Markup {
+fn of_step(at: &str, usage: &Usage) -> Html {
     let machines = html! {
         @for it in &usage.machines {
             tr {
@@ -157,7 +157,7 @@ fn of_step(at: &str, usage: &Usage) -> Markup {
     }
 }
 
-fn time_spent(usage: &Usage) -> Markup {
+fn time_spent(usage: &Usage) -> Html {
     let is_called =
         |name: &&String| usage.requests.iter().flat_map(|it| &it.machines).any(|it| it.0 == **name);
     let called =

@@ -9,7 +9,7 @@ use crate::format::{capital, instant, list, plural};
 use crate::known::{KEEP, PASTE};
 use crate::model::{SeedResult, SeedVerdict, SimulationReport, ViolationReport};
 use crate::record::{Damage, Obstacle};
-use maud::{Markup, html};
+use maud::{Html, html};
 use std::collections::BTreeSet;
 
 /// Causes that are spelled out.
@@ -33,7 +33,7 @@ pub(super) fn panel(
     simulation: &SimulationReport,
     embedded: Option<Embedded<'_>>,
     exists: Exists<'_>,
-) -> Markup {
+) -> Html {
     let causes = causes(simulation);
     if causes.is_empty() {
         return html! {};
@@ -62,7 +62,7 @@ fn card(
     simulation: &SimulationReport,
     embedded: Option<Embedded<'_>>,
     exists: Exists<'_>,
-) -> Markup {
+) -> Html {
     let seed = cause.shown;
     let timeline = timeline::path(seed, exists);
     // One bug may violate an invariant a hundred times.
@@ -127,7 +127,7 @@ fn card_of_a_trial(
     (number, cause, own): (usize, &Cause<'_>, &Damage),
     simulation: &SimulationReport,
     exists: Exists<'_>,
-) -> Markup {
+) -> Html {
     let seed = cause.shown;
     html! {
         article.panel.card.bad id={ "seed-" (seed.seed) } {
@@ -152,7 +152,7 @@ fn card_of_a_trial(
     }
 }
 
-fn alike(text: &str, seeds: &[&SeedResult], exists: Exists<'_>) -> Markup {
+fn alike(text: &str, seeds: &[&SeedResult], exists: Exists<'_>) -> Html {
     html! {
         details {
             summary { (text) }
@@ -169,12 +169,12 @@ fn alike(text: &str, seeds: &[&SeedResult], exists: Exists<'_>) -> Markup {
 }
 
 /// A file's path; a link if it is a page beside this one.
-fn artifact(path: &str, exists: Exists<'_>) -> Markup {
+fn artifact(path: &str, exists: Exists<'_>) -> Html {
     let page = timeline::beside(path, exists).filter(|path| path.ends_with(".html"));
     html! { @if let Some(page) = page { a href=(page) { code { (path) } } } @else { code { (path) } } }
 }
 
-fn evidence(violation: &ViolationReport) -> Markup {
+fn evidence(violation: &ViolationReport) -> Html {
     html! {
         p.judge {
             strong { (violation.judge) }

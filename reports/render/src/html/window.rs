@@ -2,10 +2,10 @@
 
 use crate::model::WindowOperation;
 use crate::window::{Bar, bars, caption};
-use maud::{Markup, html};
+use maud::{Html, html};
 
 /// Nothing for a violation that has no window.
-pub(super) fn drawing(window: &[WindowOperation]) -> Markup {
+pub(super) fn drawing(window: &[WindowOperation]) -> Html {
     if let Some(cycle) = crate::cycle::Link::all_in(window) {
         return super::cycle::drawing(&cycle);
     }

@@ -69,7 +69,7 @@ fn operating_system(os: &str) -> Finding {
     }
 }
 
-/// The major and minor number of `1.90` or `1.97.0-nightly`.
+/// The major and minor number of `1.100` or `1.102.0-nightly`.
 fn release(version: &str) -> Option<(u32, u32)> {
     let mut numbers = version.split('.').map(|number| number.parse().ok());
     Some((numbers.next()??, numbers.next()??))

@@ -30,7 +30,7 @@ pub(super) async fn ask(options: &Options) -> Option<Duration> {
     let begin = Instant::now();
     let mut request = Request::get(&options.path);
     if !options.token.is_empty() {
-        request = request.header(header::AUTHORIZATION, format!("Bearer {}", options.token));
+        request = request.header(header::AUTHORIZATION, format!("Bearer {}", options.token).into_bytes());
     }
     let client = Client::new(ClientOptions::default());
     let answer = client.send(&options.target, request.body(Bytes::new()).ok()?, PATIENCE).await;

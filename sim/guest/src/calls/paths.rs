@@ -223,7 +223,7 @@ impl Thread {
                 tree.disk(mount).access_at(found.at(), wanted.or_errno(EINVAL)?)?;
                 // The numbers on shared volumes are the same for all machines, and those of their devices are not.
                 let own = (system.machine, system.life, status.file_system);
-                let key = (Some(own).filter(|_| !matches!(mount.store, Store::Shared(_))), status.ino);
+                let key = ((!matches!(mount.store, Store::Shared(_))).then_some(own), status.ino);
                 let mut fifos = system.fifos.borrow_mut();
                 let pipe = match fifos.get(&key).and_then(Weak::upgrade) {
                     Some(pipe) => pipe,

@@ -99,7 +99,11 @@ mod tests {
     fn a_table_of_random_numbers_is_left_alone() {
         let mut table = vec![0; 4 << 20];
         Rng::new(1, Purpose::Node).fill(&mut table);
-        table.chunks_exact_mut(256).for_each(|row| row[128..130].copy_from_slice(&[0x0f, 0xa2]));
+        table
+            .as_chunks_mut::<256>()
+            .0
+            .iter_mut()
+            .for_each(|row| row[128..130].copy_from_slice(&[0x0f, 0xa2]));
         assert_eq!(sites_in(&table).count(), 0);
     }
 

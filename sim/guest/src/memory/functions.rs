@@ -90,7 +90,7 @@ impl Functions {
 
     fn add_symbols(&mut self, table: &[u8], names: Vec<u8>) {
         let first = self.names.len();
-        for row in table.chunks_exact(size_of::<Sym64<LE>>()) {
+        for row in table.as_chunks::<{ size_of::<Sym64<LE>>() }>().0 {
             let name = field::<u32>(row, std::mem::offset_of!(Sym64<LE>, st_name)).unwrap_or(0) as usize;
             let [address, len] = field(row, std::mem::offset_of!(Sym64<LE>, st_value)).unwrap_or([0u64; 2]);
             if len > 0 && (1..names.len()).contains(&name) {

@@ -138,7 +138,7 @@ fn futex(thread: &Thread, address: u64, operation: i32, expected: u32) -> Wait {
     let [word, _, owner, users] = thread.memory().get::<[u32; 4]>(address).unwrap_or_default();
     let holder = match operation & FUTEX_CMD_MASK {
         FUTEX_LOCK_PI | FUTEX_LOCK_PI2 => Some(word & FUTEX_TID_MASK),
-        _ => Some(owner).filter(|_| (expected, word) == (CONTENDED, CONTENDED) && users > 0),
+        _ => ((expected, word) == (CONTENDED, CONTENDED) && users > 0).then_some(owner),
     };
     match holder.and_then(|tid| thread.system.thread(tid.cast_signed()).ok()) {
         Some(holder) => Wait::new(WaitKind::Lock, format!("a mutex held by {}", title(&holder))),

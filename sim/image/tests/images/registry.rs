@@ -86,7 +86,8 @@ impl Registry {
     pub fn secure(host: &str, image: &Image, name: &str) -> Self {
         let chain = vec![CertificateDer::from_pem_file(certificate(name)).unwrap()];
         let key = PrivateKeyDer::from_pem_file(certificate(&format!("{name}-key"))).unwrap();
-        let builder = ServerConfig::builder_with_provider(rustls::crypto::ring::default_provider().into());
+        let builder =
+            ServerConfig::builder_with_provider(rustls::crypto::aws_lc_rs::default_provider().into());
         let builder = builder.with_safe_default_protocol_versions().unwrap().with_no_client_auth();
         Registry::start(host, image, Some(builder.with_single_cert(chain, key).unwrap().into()))
     }

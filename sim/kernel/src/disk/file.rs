@@ -46,7 +46,7 @@ impl Opening {
 impl Drop for Opening {
     fn drop(&mut self) {
         let closer = self.holder(LockOwner::Process(self.view.caller.pid));
-        self.view.close(self.ino, Some(closer).filter(|_| self.flags.load(Relaxed) & O_PATH == 0));
+        self.view.close(self.ino, (self.flags.load(Relaxed) & O_PATH == 0).then_some(closer));
     }
 }
 
@@ -182,7 +182,7 @@ impl OpenFile {
             return Ok((offset, 0));
         }
         let flags = self.flags();
-        let offset = Some(offset).filter(|_| flags & O_APPEND == 0);
+        let offset = (flags & O_APPEND == 0).then_some(offset);
         let written = self.change(|image, who, ino| image.write(who, ino, offset, bytes));
         let Range { start, end } = written.inspect_err(|error| self.failed("write", error))?;
         let bytes = &bytes[..usize::try_from(end - start).unwrap_or(bytes.len())];

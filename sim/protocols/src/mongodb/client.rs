@@ -7,7 +7,7 @@ use crate::stores::{ClientError, Wire};
 use crate::stream::little_endian;
 use bytes::BytesMut;
 use data_encoding::BASE64;
-use hmac::{Hmac, Mac};
+use hmac::{Hmac, KeyInit, Mac};
 use serde_json::Value;
 use sha2::{Digest, Sha256};
 

@@ -82,7 +82,7 @@ impl Client {
                 (Backend::RowDescription(_), _) => results.push(Vec::new()),
                 (Backend::DataRow(body), Some(rows)) => rows.push(row(&body)?),
                 (Backend::ErrorResponse(body), _) => {
-                    let [text, severity] = [b'M', b'V'].map(|kind| field(body.fields(), kind));
+                    let [text, severity] = b"MV".map(|kind| field(body.fields(), kind));
                     return Err(if severity == "ERROR" {
                         ClientError::refused(text)
                     } else {

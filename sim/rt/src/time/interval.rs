@@ -107,4 +107,9 @@ impl Interval {
     pub fn period(&self) -> Duration {
         self.period
     }
+
+    /// When the next tick is due.
+    pub fn deadline(&self) -> Instant {
+        self.sleep.deadline()
+    }
 }

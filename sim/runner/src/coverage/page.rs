@@ -1,7 +1,7 @@
 //! The page: one file that loads nothing.
 
 use super::report::{Function, Report, Share, Stretch};
-use maud::{DOCTYPE, Markup, PreEscaped, html};
+use maud::{DOCTYPE, Html, html};
 
 const STYLE: &str = "\
 body { font: 15px/1.5 system-ui, sans-serif; max-width: 1100px; margin: 0 auto; padding: 24px }
@@ -21,7 +21,7 @@ pub(crate) fn page(report: &Report) -> String {
                 meta name="viewport" content="width=device-width, initial-scale=1";
                 meta name="color-scheme" content="light dark";
                 title { "Seedstorm: coverage" }
-                style { (PreEscaped(STYLE)) }
+                style { (Html::from_already_escaped_const(STYLE)) }
             }
             body {
                 h1 { "Coverage of " (report.packages.join(", ")) }
@@ -44,7 +44,7 @@ pub(crate) fn page(report: &Report) -> String {
     markup.into_string()
 }
 
-fn paths(title: &str, report: &Report, belongs: fn(&Function, &Stretch) -> bool) -> Markup {
+fn paths(title: &str, report: &Report, belongs: fn(&Function, &Stretch) -> bool) -> Html {
     let all =
         report.reachable().flat_map(|function| function.never_ran.iter().map(move |path| (function, path)));
     let all: Vec<_> = all.filter(|(function, path)| belongs(function, path)).collect();
@@ -62,7 +62,7 @@ fn paths(title: &str, report: &Report, belongs: fn(&Function, &Stretch) -> bool)
     }
 }
 
-fn table(file: &[Function]) -> Markup {
+fn table(file: &[Function]) -> Html {
     html! {
         details {
             summary { code { (file[0].file.display()) } " " small { (Share::sum(file.iter().map(|it| it.lines))) } }

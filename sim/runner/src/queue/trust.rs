@@ -15,6 +15,7 @@ const UNKNOWN: &str =
 
 /// The client's end of a connection to a server whose certificate names `host`.
 pub(super) fn connection(host: String) -> anyhow::Result<ClientConnection> {
+    #[allow(deprecated, reason = "only aws-lc has post-quantum key exchange, and it takes long to build")]
     let provider = Arc::new(crypto::ring::default_provider());
     let listed = rustls_native_certs::load_native_certs().certs;
     let mut roots = RootCertStore::empty();

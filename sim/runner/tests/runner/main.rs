@@ -21,7 +21,7 @@ mod help;
 mod stock;
 
 use std::io::Write;
-use std::path::{Path, PathBuf};
+use std::path::PathBuf;
 use std::process::{Command, Stdio};
 use tempfile::TempDir;
 
@@ -72,7 +72,8 @@ impl User {
 }
 
 fn example() -> PathBuf {
-    std::env::current_exe().unwrap().parent().and_then(Path::parent).unwrap().join("examples/ledger")
+    // A test is in `build/PACKAGE/HASH/out`.
+    std::env::current_exe().unwrap().ancestors().nth(5).unwrap().join("examples/ledger")
 }
 
 /// The arguments of a command that the example has printed.

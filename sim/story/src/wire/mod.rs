@@ -73,7 +73,7 @@ pub(crate) fn decode(facts: &Facts) -> (Vec<Message>, Vec<Vec<Part>>, Masks) {
         .collect();
     let finish = |(connection, first, said): (usize, usize, Said)| {
         let stream = &streams[&connection][usize::from(!said.is_client)];
-        let end = Some(said.range.end).filter(|_| !said.is_cut_off);
+        let end = (!said.is_cut_off).then_some(said.range.end);
         let [text, detail] = said.words(stream, &mut masks);
         Message {
             from: End { connection, is_client: said.is_client },

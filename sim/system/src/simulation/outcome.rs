@@ -67,7 +67,8 @@ impl SystemScenario {
                     finding.excuse.get_or_insert(Excuse::FailsWithoutFaults);
                 }
                 record.offers.retain(|offer| !is_suspect(&offer.signature));
-                record.no_result = Some(no_result).filter(|_| record.violations().next().is_none());
+                let is_sound = record.violations().next().is_none();
+                record.no_result = is_sound.then_some(no_result);
             });
         }
         if outcome.plan.is_a_trial() {

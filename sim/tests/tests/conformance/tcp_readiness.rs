@@ -207,6 +207,7 @@ async fn options_are_remembered(place: Place) {
     assert_eq!(socket.tos_v4().unwrap(), 32);
     let listener = place.listen().await;
     listener.set_ttl(7).unwrap();
+    assert!(listener.take_error().unwrap().is_none());
     assert_eq!(listener.set_ttl(256).unwrap_err().kind(), ErrorKind::InvalidInput);
     let dialed = TcpStream::connect(listener.local_addr().unwrap()).await.unwrap();
     assert_eq!(listener.accept().await.unwrap().0.ttl().unwrap(), 7);

@@ -209,6 +209,7 @@ async fn an_interval_is_polled_by_hand(_: Place) {
     assert_eq!(early, Poll::Pending);
     let due = Instant::now() + 20 * MS;
     ticks.reset_at(due);
+    assert_eq!(ticks.deadline(), due);
     assert_eq!(poll_fn(|cx| ticks.poll_tick(cx)).await, due);
     assert!(Instant::now() >= due);
 }

@@ -105,7 +105,7 @@ impl Value {
 
     /// Without what differs between file systems or clocks: the size of a directory, and a recent time.
     pub fn stat(mode: u32, links: u64, owner: (u32, u32), size: u64, modified: i64) -> Value {
-        let size = Some(size).filter(|_| mode & libc::S_IFMT != libc::S_IFDIR);
+        let size = (mode & libc::S_IFMT != libc::S_IFDIR).then_some(size);
         Value::Stat { mode, links, owner, size, modified: Some(modified).filter(|second| *second < LONG_AGO) }
     }
 }

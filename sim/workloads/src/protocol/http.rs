@@ -72,7 +72,8 @@ impl Http {
         let own =
             self.authorization.as_deref().map(|login| ("authorization", login)).into_iter().chain(length);
         for (name, value) in own.chain(headers.iter().map(|(name, value)| (*name, value.as_str()))) {
-            request = request.header(name, value);
+            // As text, `http` would refuse all that is not ASCII.
+            request = request.header(name, value.as_bytes());
         }
         request.body(body.clone().unwrap_or_default().into()).map_err(Failure::refused)
     }

@@ -51,7 +51,7 @@ impl Postgres {
                     }
                 }
                 Backend::ErrorResponse(body) => {
-                    let [code, text, severity] = [b'C', b'M', b'V'].map(|kind| field(body.fields(), kind));
+                    let [code, text, severity] = b"CMV".map(|kind| field(body.fields(), kind));
                     let usual = statements.reading(&code, sql, self.is_in_transaction);
                     match message.error(usual, &code, format!("{code} {text}")) {
                         open @ Failure::Unknown(_) => return Err(open),

@@ -165,8 +165,10 @@ impl Campaign<'_> {
         drawn: Drawn,
         attempt: impl FnOnce(&mut Option<WorkerSlot>, Option<SystemTime>) -> Option<Answer>,
     ) -> Option<Fate> {
-        let (began, left) =
-            (Instant::now(), Some(self.left_for_seeds()).filter(|_| !self.is_over(patience))?);
+        let (began, left) = (Instant::now(), self.left_for_seeds());
+        if self.is_over(patience) {
+            return None;
+        }
         // Later than that, it could not be resumed.
         let allowance =
             allowance.filter(|it| *it + self.options.lasts.unwrap_or_default() / LAST_PART < left);

@@ -197,7 +197,7 @@ mod tests {
     fn hits_of(faults: Vec<Fault>) -> Vec<(String, u64)> {
         let hits = Simulation::run(7, Options::default(), |world| async move {
             let work = |is_b: bool| async move {
-                for round in 0.. {
+                for round in 0..=u64::MAX {
                     rt::reachable!("aim test: busy");
                     rt::sometimes!(is_b && round == 7, "aim test: halfway");
                     rt::sometimes!(is_b && round == 9, "aim test: done");

@@ -163,8 +163,28 @@ fn directory() -> PathBuf {
         return chosen.into();
     }
     let binary = std::env::current_exe().ok();
-    let profile = binary.as_deref().and_then(Path::parent).and_then(Path::parent);
+    let profile = binary.as_deref().and_then(profile_directory);
     let usual = profile.map_or_else(std::env::temp_dir, Path::to_path_buf).join("seedstorm");
     // The command of that name, if it was built into the same target directory.
     if usual.is_file() { usual.with_file_name("seedstorm-failures") } else { usual }
+}
+
+/// Such as `target/debug`. Cargo puts a test into `build/PACKAGE/HASH/out` there, and an example into `examples`.
+fn profile_directory(binary: &Path) -> Option<&Path> {
+    let directory = binary.parent()?;
+    let build = directory.ancestors().nth(3).filter(|it| it.ends_with("build") && directory.ends_with("out"));
+    build.unwrap_or(directory).parent()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn failures_go_to_the_directory_of_the_profile_wherever_cargo_has_put_the_binary() {
+        for place in ["build/shop/0f3a/out/orders-0f3a", "examples/storm", "deps/orders-0f3a"] {
+            let profile = Path::new("/build/target/debug");
+            assert_eq!(profile_directory(&profile.join(place)), Some(profile), "{place}");
+        }
+    }
 }

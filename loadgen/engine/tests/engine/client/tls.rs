@@ -1,7 +1,6 @@
 //! Certificates of both sides, and servers that end TLS without saying so.
 
 use super::*;
-use rustls::crypto::ring::default_provider;
 use rustls::pki_types::pem::PemObject;
 use rustls::pki_types::{CertificateDer, PrivateKeyDer};
 use rustls::server::WebPkiClientVerifier;
@@ -30,7 +29,8 @@ pub(crate) fn trusting() -> ClientOptions {
 
 pub(super) fn config(cert: &str, key: &str, verifies_clients: bool) -> ServerConfig {
     let certificate = |name| CertificateDer::from_pem_file(file(name)).expect("a certificate");
-    let provider = Arc::new(default_provider());
+    #[allow(deprecated, reason = "the generator uses ring too")]
+    let provider = Arc::new(rustls::crypto::ring::default_provider());
     let key = PrivateKeyDer::from_pem_file(file(key)).expect("a key");
     let key = provider.key_provider.load_private_key(key).expect("a known kind of key");
     let mut roots = RootCertStore::empty();

@@ -132,7 +132,7 @@ impl Values<'_> {
                     self.cookies(value)
                 }
                 "origin" | "referer" if !self.stands_alone => {
-                    self.without_grants(referrer(value, Some(target).filter(|_| is_local)))
+                    self.without_grants(referrer(value, is_local.then_some(target)))
                 }
                 _ => self.header(name, value.trim()),
             };

@@ -8,6 +8,7 @@ use percent_encoding::percent_decode_str;
 /// that it finds in a URL, and logs the URL as it is.
 pub(super) fn options(url: &str) -> (String, ConnectOptions) {
     // Where rustls is built with two providers it panics unless one is the default. One that is there already stays.
+    #[allow(deprecated, reason = "only aws-lc has post-quantum key exchange, and it takes long to build")]
     let _ = ring::default_provider().install_default();
     let (address, credentials) = super::without_credentials(url);
     let decoded = |text: &str| percent_decode_str(text).decode_utf8_lossy().into_owned();

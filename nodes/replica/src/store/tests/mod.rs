@@ -240,10 +240,12 @@ fn a_torn_commit_is_none_and_a_durable_one_stays() {
     let folder = filled();
     let store = folder.open().unwrap();
     step(&store, 41).unwrap();
-    let before = folder.bytes();
+    let mut before = folder.bytes();
     step(&store, 42).unwrap();
     abandon(&folder, store);
     let after = folder.bytes();
+    // Where the commit has made the file longer, a sector that is lost reads as zeros.
+    before.resize(before.len().max(after.len()), 0);
     let differing: Vec<usize> = (0..after.len() / 512)
         .filter(|sector| {
             before.get(sector * 512..sector * 512 + 512) != after.get(sector * 512..sector * 512 + 512)

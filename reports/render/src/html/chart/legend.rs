@@ -1,6 +1,6 @@
 //! The key to a chart, in HTML so that it wraps in a narrow window.
 
-use maud::{Markup, html};
+use maud::{Html, html};
 
 /// How a series is drawn, and so how its key is.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -14,7 +14,7 @@ pub(in crate::html) enum Mark {
 }
 
 /// A row of keys.
-pub(in crate::html) fn legend(entries: &[(Mark, &str)]) -> Markup {
+pub(in crate::html) fn legend(entries: &[(Mark, &str)]) -> Html {
     html! {
         ul.legend {
             @for (mark, label) in entries { li { (swatch(*mark)) (label) } }
@@ -22,7 +22,7 @@ pub(in crate::html) fn legend(entries: &[(Mark, &str)]) -> Markup {
     }
 }
 
-fn swatch(mark: Mark) -> Markup {
+fn swatch(mark: Mark) -> Html {
     html! {
         svg.swatch width="22" height="12" viewBox="0 0 22 12" aria-hidden="true" {
             @match mark {

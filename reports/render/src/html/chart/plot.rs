@@ -2,7 +2,7 @@
 
 use super::num;
 use super::scale::Scale;
-use maud::{Markup, html};
+use maud::{Html, html};
 
 /// Size and margins of a drawing, in its own units (pixels at full width).
 #[derive(Clone, Copy, Debug)]
@@ -44,7 +44,7 @@ pub(in crate::html) struct Axis<'a> {
 }
 
 /// The drawing around `content`, with a title for those who cannot see it.
-pub(in crate::html) fn svg(frame: Frame, title: &str, content: Markup) -> Markup {
+pub(in crate::html) fn svg(frame: Frame, title: &str, content: Html) -> Html {
     html! {
         div.scroll {
             svg.plot role="img" aria-label=(title)
@@ -57,7 +57,7 @@ pub(in crate::html) fn svg(frame: Frame, title: &str, content: Markup) -> Markup
 }
 
 /// Grid lines, tick texts and axis names. Goes below the series.
-pub(in crate::html) fn axes(frame: Frame, x: &Axis, y: &Axis) -> Markup {
+pub(in crate::html) fn axes(frame: Frame, x: &Axis, y: &Axis) -> Html {
     let (left, right) = frame.across();
     let (floor, ceiling) = frame.upward();
     html! {
@@ -90,7 +90,7 @@ fn anchor(at: f64, left: f64, right: f64) -> &'static str {
 
 /// Columns over the whole height, one for each place on the x axis with its text. Pointing at one shows
 /// it, with or without script.
-pub(in crate::html) fn columns(frame: Frame, entries: &[(f64, String)]) -> Markup {
+pub(in crate::html) fn columns(frame: Frame, entries: &[(f64, String)]) -> Html {
     let (floor, ceiling) = frame.upward();
     let (left, right) = frame.across();
     let height = num(floor - ceiling);

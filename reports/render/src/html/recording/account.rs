@@ -6,7 +6,7 @@ use super::{entries, stacks};
 use crate::format::{clip, count, instant, plural};
 use crate::model::{SeedResult, SeedVerdict, ViolationReport};
 use crate::story::{Account, Line, Twin};
-use maud::{Markup, PreEscaped, html};
+use maud::{Html, html};
 
 /// Links lead to this page.
 const HERE: Option<&str> = Some("");
@@ -17,7 +17,7 @@ const LEAD: usize = 400;
 const MOST_OPEN: usize = 8;
 
 /// The title of the page, and all that is on it.
-pub(super) fn content(seed: &SeedResult, account: &Account, timeline: &Markup) -> (String, Markup) {
+pub(super) fn content(seed: &SeedResult, account: &Account, timeline: &Html) -> (String, Html) {
     let (heading, lead) = heading(seed);
     let sections = [
         ("story", "Story", !account.story.is_empty()),
@@ -54,7 +54,7 @@ pub(super) fn content(seed: &SeedResult, account: &Account, timeline: &Markup) -
             }
             @if has("events") { (events(account)) }
         }
-        script id="account" type="application/json" { (PreEscaped(entries::to_json(account))) }
+        script id="account" type="application/json" { (Html::from_already_escaped(entries::to_json(account))) }
     };
     (format!("Seed {}: {}", seed.seed, clip(&heading.replace('`', ""), 80)), content)
 }
@@ -71,11 +71,11 @@ fn heading(seed: &SeedResult) -> (String, String) {
     (clip(first.trim_end_matches('.'), HEADING), clip(rest, LEAD))
 }
 
-fn dated(found: &ViolationReport) -> Markup {
+fn dated(found: &ViolationReport) -> Html {
     html! { strong { (found.judge) } @if let Some(at) = found.at_seconds { " at " (instant(at)) } }
 }
 
-fn twin_section(twin: &Twin) -> Markup {
+fn twin_section(twin: &Twin) -> Html {
     let side = |tone: &str, title: &str, lines: &[Line], page| {
         html! {
             div class={ "side " (tone) } {
@@ -108,7 +108,7 @@ fn twin_section(twin: &Twin) -> Markup {
     }
 }
 
-fn violations(seed: &SeedResult) -> Markup {
+fn violations(seed: &SeedResult) -> Html {
     let one = |found: &ViolationReport| {
         html! { div.found { p { (dated(found)) } (evidence(&found.evidence)) (window::drawing(&found.window)) } }
     };
@@ -132,13 +132,13 @@ fn violations(seed: &SeedResult) -> Markup {
 }
 
 /// What follows its first line is a log or a stack, as a rule.
-fn evidence(text: &str) -> Markup {
+fn evidence(text: &str) -> Html {
     let (first, rest) = text.split_once('\n').unwrap_or((text, ""));
     html! { p.what { (first) } @if !rest.trim().is_empty() { pre { (rest) } } }
 }
 
 /// What the script fills.
-fn events(account: &Account) -> Markup {
+fn events(account: &Account) -> Html {
     html! {
         section.panel id="events" {
             h2 { "Events and logs of all machines" }

@@ -28,7 +28,7 @@ use crate::model::SeedResult;
 use crate::recording::Recording;
 use crate::story::{Account, Tone};
 use data::{Chosen, Data, MOST, violation_ns};
-use maud::{Markup, PreEscaped, html};
+use maud::{Html, html};
 
 const STYLE: &str = include_str!("style.css");
 /// One after the other they are one script.
@@ -77,7 +77,7 @@ pub fn told(seed: &SeedResult, recording: &Recording, account: &Account) -> Stri
         p id="event" aria-live="polite" {}
         div id="hint" hidden {}
         noscript { p.notice { "The timeline needs JavaScript, which is disabled in this browser." } }
-        script id="data" type="application/json" { (PreEscaped(data)) }
+        script id="data" type="application/json" { (Html::from_already_escaped(data)) }
     };
     if *account == Account::default() {
         let scripts = [&SCRIPTS[..], &[COPY]].concat();
@@ -105,7 +105,7 @@ fn choose(seed: &SeedResult, recording: &Recording, account: &Account) -> (Chose
 }
 
 /// What failed, and how to replay it.
-fn header(seed: &SeedResult) -> Markup {
+fn header(seed: &SeedResult) -> Html {
     html! {
         details.run {
             summary {
@@ -130,7 +130,7 @@ fn header(seed: &SeedResult) -> Markup {
     }
 }
 
-fn controls(is_dated: bool, is_explained: bool) -> Markup {
+fn controls(is_dated: bool, is_explained: bool) -> Html {
     let applies = |key: &str| match key {
         VIOLATION => is_dated,
         CAUSE => is_explained,

@@ -2,7 +2,7 @@
 
 use crate::format::plural;
 use crate::story::{Stacks, Thread};
-use maud::{Markup, html};
+use maud::{Html, html};
 use std::ops::Range;
 
 /// Threads of a list that are not folded.
@@ -10,7 +10,7 @@ const MOST_OPEN: usize = 6;
 /// Frames that are not folded, on each side of the program's own.
 const AROUND: usize = 3;
 
-pub(super) fn section(all: &[Stacks]) -> Markup {
+pub(super) fn section(all: &[Stacks]) -> Html {
     html! {
         section.panel id="stacks" {
             h2 { "What each thread waits for" }
@@ -32,7 +32,7 @@ pub(super) fn section(all: &[Stacks]) -> Markup {
     }
 }
 
-fn thread(thread: &Thread) -> Markup {
+fn thread(thread: &Thread) -> Html {
     let all = thread.frames.len();
     let own = thread.own_frame.filter(|own| *own < all).unwrap_or(0);
     let open = own.saturating_sub(AROUND)..all.min(own + AROUND + 1);

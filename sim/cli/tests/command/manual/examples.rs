@@ -74,11 +74,10 @@ impl Project {
         let has = |keys: &str| keys.split(' ').any(|key| example.contains_key(key));
         let (command, rest) = match () {
             () if has("request flow") => (LOAD, None),
-            () if has("fault seed") => (REPLAY, Some("case.toml").filter(|_| !has("seed"))),
-            () => (
-                TEST,
-                Some("seedstorm.toml").filter(|_| !(has("extends") || has("machine") && has("workload"))),
-            ),
+            () if has("fault seed") => (REPLAY, (!has("seed")).then_some("case.toml")),
+            () => {
+                (TEST, (!(has("extends") || has("machine") && has("workload"))).then_some("seedstorm.toml"))
+            }
         };
         let read =
             |name| std::fs::read_to_string(self.0.path("project").join(name)).unwrap().parse().unwrap();

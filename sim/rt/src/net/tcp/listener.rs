@@ -99,6 +99,11 @@ impl TcpListener {
         either!(&self.0, socket => socket.local_addr(), socket.own_addr())
     }
 
+    /// Takes the pending error (`SO_ERROR`).
+    pub fn take_error(&self) -> io::Result<Option<io::Error>> {
+        either!(&self.0, socket => socket.take_error())
+    }
+
     /// How many routers its packets may pass (`IP_TTL`).
     pub fn ttl(&self) -> io::Result<u32> {
         either!(&self.0, socket => socket.ttl(), Ok(socket.settings().ttl))

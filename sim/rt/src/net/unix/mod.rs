@@ -11,4 +11,4 @@ pub use datagram::UnixDatagram;
 pub use listener::UnixListener;
 pub use socket::UnixSocket;
 pub use stream::{OwnedReadHalf, OwnedWriteHalf, ReadHalf, ReuniteError, UnixStream, WriteHalf};
-pub use tokio::net::unix::{SocketAddr, gid_t, pid_t, uid_t};
+pub use tokio::net::unix::{SocketAddr, gid_t, mode_t, pid_t, uid_t};

@@ -17,7 +17,7 @@ pub(super) fn split(line: &str) -> Result<(Vec<String>, bool), Flaw> {
             }),
             (_, Some(end)) => {
                 closing = closing.filter(|_| letter != end);
-                Some(letter).filter(|_| letter != end || matches!(end, ')' | '`'))
+                (letter != end || matches!(end, ')' | '`')).then_some(letter)
             }
             (' ' | '\t' | '\n' | '\r', None) => {
                 words.extend(word.take());
@@ -30,7 +30,7 @@ pub(super) fn split(line: &str) -> Result<(Vec<String>, bool), Flaw> {
             }
             ('\'' | '"' | '`', None) => {
                 closing = Some(letter);
-                Some(letter).filter(|_| letter == '`')
+                (letter == '`').then_some(letter)
             }
             ('(', None) if word.as_ref().is_some_and(|word| word.ends_with('$')) => {
                 closing = Some(')');

@@ -143,7 +143,7 @@ impl Lab for SimulatedLab<'_> {
         let watched = async {
             rt::select! {
                 () = until(is_troubled) => None,
-                result = play => Some((result,)).filter(|_| !is_troubled()),
+                result = play => (!is_troubled()).then_some((result,)),
             }
         };
         // In JSON, the tuple tells a result that is null from none.
