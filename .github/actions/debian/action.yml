@@ -18,7 +18,7 @@ runs:
     # Debian's Node.js is too old for some of the gallery's packages.
     - uses: actions/setup-node@v4
       with:
-        node-version: 20
+        node-version: 26
 
     - name: Node.js, where system files look for it
       shell: bash
