@@ -229,7 +229,8 @@ impl<'a> Judge<'a> {
         };
         let marks = BTreeSet::from_iter(damage.changes.iter().map(marks));
         let is_hidden = !marks.is_empty() && marks.is_subset(&self.memory.hidden) && !damage.order.is_empty();
-        if is_hidden || !self.memory.judged.insert((orders.clone(), damage.changes.clone())) {
+        let ending = (orders.clone(), damage.changes.clone());
+        if is_hidden || !self.memory.judged.insert(ending.clone()) {
             return Ok(None);
         } else if self.memory.role == Role::Scout
             && scene.is_a_race()
@@ -244,18 +245,24 @@ impl<'a> Judge<'a> {
         if alarm.as_ref().is_none_or(|alarm| !alarm.flaw.fails()) {
             self.note_if_it_has_healed(&first, &damage)?;
         }
-        let Some(mut alarm) = alarm else { return Ok(None) };
+        let Some(alarm) = alarm else { return Ok(None) };
         if alarm.flaw == Flaw::OnlyStored {
-            self.memory.hidden.extend(marks);
-            alarm.damage.changes = self.without_leftovers(&alarm)?;
-            if self.is_only_late(&alarm, &orders, &is_stored)? {
-                return Ok(None);
-            } else if scene.is_a_race() && !alarm.damage.changes.is_empty() {
-                alarm.damage.changes = self.without_drawn_values(&alarm.damage)?;
-            }
-            return Ok(Some(alarm).filter(|it| !it.damage.changes.is_empty()));
+            // Damage that did not repeat is no longer among the judged. The reads have shown it, so it is not hidden.
+            self.memory.hidden.extend(marks.into_iter().filter(|_| self.memory.judged.contains(&ending)));
+            return self.unless_it_is_harmless(alarm, &orders);
         }
         Ok(Some(alarm))
+    }
+
+    /// For damage that is only stored: leftovers, late work and drawn values are worth no warning.
+    fn unless_it_is_harmless(&mut self, mut alarm: Alarm, orders: &[Order]) -> Asked<Option<Alarm>> {
+        alarm.damage.changes = self.without_leftovers(&alarm)?;
+        if self.is_only_late(&alarm, orders, &is_stored)? {
+            return Ok(None);
+        } else if alarm.scene.is_a_race() && !alarm.damage.changes.is_empty() {
+            alarm.damage.changes = self.without_drawn_values(&alarm.damage)?;
+        }
+        Ok(Some(alarm).filter(|it| !it.damage.changes.is_empty()))
     }
 
     /// Whether the reads after a scene are those of its requests without any fault.
