@@ -67,7 +67,7 @@ fn check_points(duck: &Duck) -> u64 {
 fn writer() {
     let Some(folder) = std::env::var_os(FOLDER) else { return };
     let mut duck = Duck::open(Path::new(&folder), 256).unwrap();
-    for turn in 0u64.. {
+    for turn in 0..=u64::MAX {
         let first = duck.applied(1).unwrap();
         duck.append(1, first, &rows(first)).unwrap();
         duck.append_points(1, &points(&duck)).unwrap();

@@ -146,13 +146,15 @@ fn answers_are_cut_and_say_so() {
     assert_eq!((table.rows.len(), table.cut), (83, Some(Cut::Bytes)));
 }
 
+/// It keeps no rows, so only time can end it. A cross product would run out of memory first.
+const ENDLESS: &str = "SELECT count(*) FROM range(1000000000000000) WHERE range % 3 = 0";
+
 #[test]
 fn who_takes_too_long_is_stopped() {
     let folder = tempfile::tempdir().unwrap();
     let remote = full(folder.path());
-    let endless = "SELECT count(*) FROM range(1000000000) a, range(1000000000) b";
     let began = Instant::now();
-    let found = remote.ask(endless, Limits { timeout_ms: 300, ..LIMITS });
+    let found = remote.ask(ENDLESS, Limits { timeout_ms: 300, ..LIMITS });
     assert!(matches!(found, Err(EngineError::Limit(_))), "{found:?}");
     assert!(began.elapsed().as_secs() < 10, "{:?}", began.elapsed());
     assert_eq!(ask(&remote, "SELECT 1").unwrap().rows, [[Cell::Int(1)]]);
@@ -162,7 +164,6 @@ fn who_takes_too_long_is_stopped() {
 fn a_query_is_stopped_before_or_while_it_runs_and_no_other_is() {
     let folder = tempfile::tempdir().unwrap();
     let remote = full(folder.path());
-    let endless = "SELECT count(*) FROM range(1000000000) a, range(1000000000) b";
     for after_ms in [0, 200] {
         let stop = AtomicBool::new(after_ms == 0);
         let found = std::thread::scope(|scope| {
@@ -170,7 +171,7 @@ fn a_query_is_stopped_before_or_while_it_runs_and_no_other_is() {
                 std::thread::sleep(Duration::from_millis(after_ms));
                 stop.store(true, Ordering::Relaxed);
             });
-            remote.ask_until(endless, LIMITS, &stop)
+            remote.ask_until(ENDLESS, LIMITS, &stop)
         });
         let is_stopped = matches!(&found, Err(EngineError::Limit(why)) if why.contains("nobody waits"));
         assert!(is_stopped, "{found:?}");

@@ -342,7 +342,7 @@ fn it_refuses_what_it_should() {
     let (status, answer) = dev.sql(0, "SELECT * FROM range(20000)");
     assert_eq!((status, answer["rows"].as_array().unwrap().len()), (200, 10_000));
     assert_eq!((&answer["truncated"], &answer["truncated_by"]), (&json!(true), &json!("rows")));
-    let (status, problem) = dev.sql(0, "SELECT count(*) FROM range(1000000000) a, range(1000000000) b");
+    let (status, problem) = dev.sql(0, "SELECT count(*) FROM range(1000000000000000) WHERE range % 3 = 0");
     assert_eq!((status, &problem["code"]), (422, &json!("sql-timeout")), "{problem}");
     let (status, problem) = dev.sql(0, "SELECT length(repeat('x', 4000000000))");
     assert_eq!((status, &problem["code"]), (422, &json!("sql-memory")), "{problem}");
@@ -412,7 +412,7 @@ fn a_query_ends_when_its_client_goes() {
     let folder = tempfile::tempdir().unwrap();
     let dev = Dev::start(folder.path());
     dev.becomes(0, "SELECT 1", &json!([[1]]));
-    let (host, endless) = (&dev.hosts[0], "SELECT count(*) FROM range(1000000000) a, range(1000000000) b");
+    let (host, endless) = (&dev.hosts[0], "SELECT count(*) FROM range(1000000000000000) WHERE range % 3 = 0");
     let head = format!("POST /sql HTTP/1.1\r\nHost: {host}\r\nContent-Length: {}\r\n\r\n", endless.len());
     let began = Instant::now();
     let mut client = std::net::TcpStream::connect(host).unwrap();
