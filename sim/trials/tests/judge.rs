@@ -7,8 +7,10 @@ use serde_json::Value;
 use std::collections::BTreeSet;
 
 /// The name of a specimen, the checker that reports its bug, and some words of that finding.
-const BUGS: [(&str, &str, &str); 23] = [
+const BUGS: [(&str, &str, &str); 24] = [
     ("lost-update", "serializability", "what no serial order does"),
+    // Its first injection point loses the update only by luck.
+    ("second-chance", "serializability", "what no serial order does"),
     ("checked-too-early", "serializability", "one more"),
     ("half-done", "atomicity", "half done"),
     ("key-stored-first", "atomicity", "half done"),

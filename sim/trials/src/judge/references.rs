@@ -43,8 +43,9 @@ pub(super) enum MaskSource {
     Equal([usize; 2]),
     /// The same, where one has taken longer.
     Timing([usize; 2]),
-    /// A request once, and with a second one like it. If that does less, also with the other step of a race in between.
-    Counting([usize; 2], Option<usize>),
+    /// A request once, and with a second one like it. If that does less, also after the other step of a race, and
+    /// with that step in between.
+    Counting([usize; 2], Option<[usize; 2]>),
     /// A run whose reads were repeated.
     Rereading(usize),
     /// A column of small random numbers.
@@ -161,10 +162,11 @@ impl<'a> Judge<'a> {
                     masks.check_the_totals(states);
                 }
             }
-            Some(MaskSource::Counting([once, twice], later)) => {
+            Some(MaskSource::Counting([once, twice], with_a_rival)) => {
                 let given = Vec::from_iter(seen(once).answers[0].given.iter().map(|it| it.1.as_str()));
-                let later = later.as_ref().map(|place| &seen(place).state);
-                masks.learn_counters([before, &seen(once).state, &seen(twice).state], later, &given);
+                let with_a_rival =
+                    with_a_rival.as_ref().map(|places| places.each_ref().map(|it| &seen(it).state));
+                masks.learn_counters([before, &seen(once).state, &seen(twice).state], with_a_rival, &given);
             }
             Some(MaskSource::Rereading(place)) => {
                 seen(place).rereads.windows(2).for_each(|it| masks.learn_wholly([&it[0], &it[1]]))
@@ -322,17 +324,18 @@ impl<'a> Judge<'a> {
         let second = self.another_like(request, order)?;
         let once = self.reference(std::slice::from_ref(request), depth)?;
         let twice = self.reference(&[request.clone(), second.clone()], depth)?;
-        let later = match all.iter().flatten().find(|other| other.step != request.step) {
+        let with_a_rival = match all.iter().flatten().find(|other| other.step != request.step) {
             Some(other)
                 if !self
                     .locations_changed(Some(request), &second)?
                     .is_superset(&self.locations_changed(None, request)?) =>
             {
-                Some(self.reference(&[request.clone(), other.clone(), second], depth)?.0)
+                let behind = self.reference(&[other.clone(), request.clone()], depth)?;
+                Some([behind.0, self.reference(&[request.clone(), other.clone(), second], depth)?.0])
             }
             _ => None,
         };
-        Ok(MaskSource::Counting([once.0, twice.0], later))
+        Ok(MaskSource::Counting([once.0, twice.0], with_a_rival))
     }
 
     /// The request that is likeliest to take effect after `request`, where a repetition would not. One in the `order` with

@@ -37,30 +37,32 @@ fn summaries(state: &State, table: &Table) -> BTreeMap<Location, Summary> {
     all
 }
 
-/// From the states before a request, after it, and after a second one like it. `later` is that after a second one for
-/// which another step has made way. Its reply has `given` those values to later steps. Times count too, so only values
-/// that are `plain` do.
+/// From the states before a request, after it, and after a second one like it. In a race, `with_a_rival` has those after
+/// the rival and the request, and after the request, the rival and a second request. Its reply has `given` those values
+/// to later steps. Times count too, so only values that are `plain` do.
 pub(super) fn find(
     states: [&State; 3],
-    later: Option<&State>,
+    with_a_rival: Option<[&State; 2]>,
     given: &[&str],
     is_plain: &dyn Fn(&Location, &str, &str) -> bool,
 ) -> Vec<(Location, String)> {
     let (mut found, empty, none) = (Vec::new(), Summary::default(), BTreeSet::new());
     for table in states[1].tables().filter(|it| states[0].rows(it) != states[1].rows(it)) {
         let all = states.map(|state| summaries(state, table));
-        let later = later.map(|state| summaries(state, table)).unwrap_or_default();
+        let raced = with_a_rival.map(|both| both.map(|state| summaries(state, table))).unwrap_or_default();
         for location in all[1].keys() {
             let [before, once, twice] = all.each_ref().map(|it| it.get(location).unwrap_or(&empty));
+            let [behind, later] = raced.each_ref().map(|it| it.get(location).unwrap_or(&empty));
             for column in once.columns.keys().filter(|_| once.rows > before.rows) {
                 let values = [before, once, twice].map(|it| it.columns.get(column).unwrap_or(&none));
                 let has_grown_again = twice.rows > once.rows;
-                // In a single row, a quantity of 1 looks like the first id. Only the id is higher in the next row.
-                let stalls =
-                    |later: &Summary| later.rows > once.rows && later.highest(column) <= once.highest(column);
+                // In a single row, a quantity of 1 looks like the first id. Only an id rises with the number of rows.
+                let stalls = |earlier: &Summary| {
+                    later.rows > earlier.rows && later.highest(column) <= earlier.highest(column)
+                };
                 if values[1].iter().all(|it| is_plain(location, column, it))
                     && counts(values, has_grown_again, given) == Some(true)
-                    && (has_grown_again || !later.get(location).is_some_and(stalls))
+                    && (has_grown_again || !stalls(once) && !stalls(behind))
                 {
                     found.push((location.clone(), column.clone()));
                 }

@@ -271,21 +271,30 @@ fn a_column_that_counts_is_masked_under_any_name_and_a_running_total_is_not() {
 }
 
 #[test]
-fn a_single_value_is_no_id_unless_the_next_row_has_a_higher_one() {
-    let order = |id: u32, items: u32| json!({ "id": id, "items": items });
-    let masked = |later: &[Value], given: &[&str]| {
-        let (mut masks, once) = (Masks::new(&State::default(), NOW_MS), table(&[order(1, 1)]));
-        masks.learn_counters([&State::default(), &once, &once], Some(&table(later)), given);
-        Vec::from_iter(masks.names())
+fn a_single_value_is_no_id_unless_it_is_higher_whenever_there_are_more_rows() {
+    let orders = |rows: &[[u32; 2]]| {
+        table(&Vec::from_iter(rows.iter().map(|[id, items]| json!({ "id": id, "items": items }))))
     };
     for given in [&[][..], &["1"]] {
-        assert_eq!(masked(&[order(1, 1), order(2, 1)], given), ["db: t id"]);
+        let masked = |behind: &[[u32; 2]], later: &[[u32; 2]]| {
+            let (mut masks, once) = (Masks::new(&State::default(), NOW_MS), orders(&[[1, 1]]));
+            masks.learn_counters(
+                [&State::default(), &once, &once],
+                Some([&orders(behind), &orders(later)]),
+                given,
+            );
+            Vec::from_iter(masks.names())
+        };
+        for added in 1..4 {
+            assert_eq!(masked(&[[1, 1 + added]], &[[1, 1], [2, added]]), ["db: t id"], "{added} added");
+        }
+        assert_eq!(masked(&[[2, 2]], &[[1, 1], [3, 1]]), ["db: t id"], "two tables share a sequence");
+        assert_eq!(masked(&[[1, 1], [2, 1]], &[[1, 1], [2, 1]]), ["db: t id"], "each item has a row");
         assert_eq!(
-            masked(&[order(1, 1), order(3, 1)], given),
-            ["db: t id"],
-            "two tables may share a sequence"
+            masked(&[[1, 1]], &[[1, 1]]),
+            ["db: t id", "db: t items"],
+            "no second row tells them apart"
         );
-        assert_eq!(masked(&[order(1, 1)], given), ["db: t id", "db: t items"]);
     }
 }
 

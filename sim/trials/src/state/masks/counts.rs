@@ -8,13 +8,18 @@ use std::collections::{BTreeMap, BTreeSet};
 
 impl Masks {
     /// From the states that [`counters::find`] takes. What is noise stays noise.
-    pub(crate) fn learn_counters(&mut self, states: [&State; 3], later: Option<&State>, given: &[&str]) {
+    pub(crate) fn learn_counters(
+        &mut self,
+        states: [&State; 3],
+        with_a_rival: Option<[&State; 2]>,
+        given: &[&str],
+    ) {
         let is_plain = |location: &Location, column: &str, value: &str| {
             steady(value, self.now_s, "") == value
                 || value.contains('/')
                 || self.is_exact(location, column, value)
         };
-        for (location, column) in counters::find(states, later, given, &is_plain) {
+        for (location, column) in counters::find(states, with_a_rival, given, &is_plain) {
             self.columns.entry(location).or_default().entry(column).or_insert(Mask::Counted);
         }
     }
