@@ -25,10 +25,20 @@ pub type Tap = Box<dyn Fn(MachineId, model::Deed, &Path) -> Weak<()>>;
 /// It gets the thread, the first byte of an exclusive lock, and the file. True if the lock is to count as taken.
 pub type LockTap = Box<dyn Fn(MachineId, i32, u64, &dyn Fn() -> PathBuf) -> bool>;
 
-/// It gets the first byte of a shared lock, or `None` if the file has just been opened, and the file. It answers as a [`Tap`]
-/// does.
+/// It gets the thread, the first byte of a shared lock or `None` if the file has just been opened, and the file.
 #[doc(hidden)]
-pub type ReadTap = Box<dyn Fn(MachineId, Option<u64>, &dyn Fn() -> PathBuf) -> Weak<()>>;
+pub type ReadTap = Box<dyn Fn(MachineId, i32, Option<u64>, &dyn Fn() -> PathBuf) -> ReadFate>;
+
+/// What a [`ReadTap`] does to a read.
+#[doc(hidden)]
+pub enum ReadFate {
+    /// Nothing.
+    Pass,
+    /// The thread stands still for as long as this has an owner.
+    Hold(Weak<()>),
+    /// Its lock seems to be taken.
+    Refuse,
+}
 
 /// See [`make_locks_fair`].
 struct Handover {
@@ -115,10 +125,21 @@ impl Thread {
         woken_threads
     }
 
-    /// When it has opened a file to read it, or before it takes a shared lock from the byte `lock_start` on.
-    pub(crate) async fn pass_the_read_tap(&self, lock_start: Option<u64>, path: impl Fn() -> PathBuf) {
-        let hold = READ_TAP.with_borrow(|tap| Some(tap.as_ref()?(self.system.machine, lock_start, &path)));
-        self.wait_while_held(hold).await;
+    /// When it has opened a file to read it, or before it takes a shared lock from the byte `lock_start` on. False if that
+    /// lock is refused.
+    pub(crate) async fn pass_the_read_tap(
+        &self,
+        lock_start: Option<u64>,
+        path: impl Fn() -> PathBuf,
+    ) -> bool {
+        match READ_TAP
+            .with_borrow(|tap| Some(tap.as_ref()?(self.system.machine, self.tid(), lock_start, &path)))
+        {
+            Some(ReadFate::Refuse) => return false,
+            Some(ReadFate::Hold(hold)) => self.wait_while_held(Some(hold)).await,
+            Some(ReadFate::Pass) | None => {}
+        }
+        true
     }
 
     pub(crate) fn is_refused_a_lock(&self, start: u64, path: &dyn Fn() -> PathBuf) -> bool {

@@ -204,6 +204,8 @@ pub trait Lab {
     fn files(&self, machine: usize, wanted: impl Fn(&str) -> bool) -> BTreeMap<String, Option<(u64, u64)>>;
     /// The machines of the open stores that have neither routines nor views.
     async fn stores_without_routines(&self) -> BTreeSet<usize>;
+    /// The machine, the table and the column of each primary and foreign key of SQLite, whose ids cannot be advanced.
+    async fn declared_ids(&self) -> BTreeSet<(usize, String, String)>;
     /// Advances the counters of ids in the open stores, as inserts do that are rolled back.
     async fn burn_ids(&self);
     /// Deletes keys or a file.

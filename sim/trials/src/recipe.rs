@@ -173,7 +173,7 @@ fn about(setting: &Setting, request: &Request, needed: &BTreeMap<usize, Request>
     json!({
         "name": table_of(rehearsal, (step, request.is_second)).to_string(),
         "is_second": request.is_second,
-        "leads_up": request.is_second && step != setting.step,
+        "leads_up": request.leads_up || request.is_second && step != setting.step,
         "status": profile.status.filter(|_| profile.failure.is_none()),
         "writes": rehearsal.writes(step) || profile.effect == Effect::LogsIn,
         "poll_pause_s": pause_of_a_poll(lab.steps(), step).unwrap_or_default().as_secs_f64(),

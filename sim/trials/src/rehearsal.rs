@@ -188,6 +188,8 @@ pub struct Rehearsal {
     pub(crate) start: Option<Vec<Event>>,
     /// As [`crate::Lab::stores_without_routines`]. There, a statement reaches only the tables that it names.
     pub(crate) stores_without_routines: BTreeSet<usize>,
+    /// As [`crate::Lab::declared_ids`].
+    pub(crate) declared_ids: BTreeSet<(usize, String, String)>,
     pub(crate) second_user: Option<SecondUser>,
     /// The machines that the user's requests go to.
     pub(crate) fronts: BTreeSet<usize>,
@@ -304,6 +306,12 @@ impl Rehearsal {
         self.data_changes(&self.profiles[step]).any(|(asset, _)| !self.session_keys.contains(asset))
     }
 
+    /// Whether a step removes rows, or changes what only the reads show.
+    pub(crate) fn may_delete(&self, step: usize) -> bool {
+        !self.is_all_stored(step)
+            || self.data_changes(&self.profiles[step]).any(|(_, touch)| *touch == Touch::Removed)
+    }
+
     /// The tables and keys to which a login adds: those of the sessions.
     pub(crate) fn sessions(&self) -> BTreeSet<&Asset> {
         let logins = self.credentials.iter().flat_map(|it| it.login.last());
@@ -365,6 +373,10 @@ impl Rehearsal {
 
     pub(crate) fn givers_of(&self, step: usize) -> impl Iterator<Item = usize> {
         self.profiles[step].needs.iter().filter_map(move |name| self.giver_of(*name, step))
+    }
+
+    pub(crate) fn needs_a_value_of(&self, step: usize, giver: usize) -> bool {
+        self.givers_of(step).any(|own| own == giver)
     }
 
     /// The earlier pages that a step has its tokens from.

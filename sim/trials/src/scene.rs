@@ -23,6 +23,8 @@ pub struct Request {
     pub(crate) is_unhurried: bool,
     /// The second user sends it.
     pub(crate) is_second: bool,
+    /// Its user keeps the cookies and the values that it gives, for the requests that follow.
+    pub(crate) leads_up: bool,
     /// It is a callback that has come before, so it must change nothing.
     pub(crate) is_a_repetition: bool,
     /// No job of an earlier request begins before it is answered.

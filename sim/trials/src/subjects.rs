@@ -222,8 +222,10 @@ impl Rehearsal {
     fn company_of(&self, step: usize) -> Subject {
         let profile = &self.profiles[step];
         let names = |steps: &[usize]| Vec::from_iter(steps.iter().map(|it| self.name(*it).to_owned()));
-        let (close, distant): (Vec<_>, Vec<_>) =
-            self.partners(step).into_iter().partition(|it| self.may_form_a_cycle([step, *it]));
+        let (close, distant): (Vec<_>, Vec<_>) = self
+            .partners(step)
+            .into_iter()
+            .partition(|other| self.may_form_a_cycle([step, *other]) && !self.needs_a_value_of(*other, step));
         let fills_a_cache = |it: &&usize| {
             self.profiles[**it].effect == Effect::None
                 && self
@@ -271,13 +273,16 @@ impl Rehearsal {
     }
 
     /// The forms and logins from step `from` on that `step` has values from, in order. `None` if it needs a step that
-    /// writes.
+    /// writes, other than `from` itself: that one is sent twice.
     pub fn way_to(&self, step: usize, from: usize) -> Option<BTreeSet<usize>> {
         let (mut way, mut ahead) = (BTreeSet::new(), vec![step]);
         while let Some(next) = ahead.pop() {
             for name in &self.profiles[next].needs {
                 let giver = (0..next).find(|it| self.profiles[*it].gives.contains(name))?;
                 let StepProfile { shows, effect, .. } = self.profiles[giver];
+                if giver == from && next == step && effect != Effect::LogsIn && self.writes(step) {
+                    continue;
+                }
                 (giver < from || giver > from && shows || effect == Effect::LogsIn).then_some(())?;
                 ahead.extend((giver >= from && way.insert(giver)).then_some(giver));
             }

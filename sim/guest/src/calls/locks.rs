@@ -123,11 +123,12 @@ impl Thread {
             let lock = self.lockable(&description)?.lock_in_the_way(owner, kind.or_errno(EINVAL)?, range)?;
             return self.memory().put_record(request, describe(lock));
         }
-        if kind == Some(LockKind::Shared) {
-            self.pass_the_read_tap(Some(range.start), || description.file.name()).await;
-        }
-        let is_a_try = kind == Some(LockKind::Exclusive) && matches!(command, F_SETLK | F_OFD_SETLK);
-        let is_refused = is_a_try && self.is_refused_a_lock(range.start, &|| description.file.name());
+        let (is_a_try, name) = (matches!(command, F_SETLK | F_OFD_SETLK), || description.file.name());
+        let is_refused = match kind {
+            Some(LockKind::Shared) => !self.pass_the_read_tap(Some(range.start), name).await && is_a_try,
+            Some(LockKind::Exclusive) => is_a_try && self.is_refused_a_lock(range.start, &name),
+            None => false,
+        };
         self.obey().await?;
         fail_if(is_refused, EAGAIN)?;
         let mut waiting = None;

@@ -9,25 +9,51 @@ use serde_json::Value;
 /// Of a full-text index only the texts count: the rest depends on the order in which they came.
 const TABLES: &str = "SELECT name FROM pragma_table_list WHERE schema = 'main' AND name NOT GLOB 'sqlite_*' \
     AND (type = 'table' OR type = 'shadow' AND name GLOB '*_content') ORDER BY name";
+/// A primary key counts only if it is a single column.
+const IDS: &str = "SELECT min(name) FROM pragma_table_info(?1) WHERE pk HAVING count(*) = 1 \
+    UNION SELECT \"from\" FROM pragma_foreign_key_list(?1)";
 
 /// What SQLite would see after opening these files: with the log's commits, and with a hot journal rolled back.
 ///
 /// # Errors
 /// If they are damaged, encrypted, or larger than 512 MiB.
 pub fn tables(database: &[u8], wal: Option<&[u8]>, journal: Option<&[u8]>) -> Result<Vec<Table>, StoreError> {
+    of_each_table(&recovered(database, wal.unwrap_or_default(), journal.unwrap_or_default())?, table)
+}
+
+/// The name of each of those [`tables`], with the columns that it declares as its primary key or as foreign keys.
+///
+/// # Errors
+/// As [`tables`].
+#[doc(hidden)]
+pub fn id_columns(
+    database: &[u8],
+    wal: Option<&[u8]>,
+    journal: Option<&[u8]>,
+) -> Result<Vec<(String, Vec<String>)>, StoreError> {
     let image = recovered(database, wal.unwrap_or_default(), journal.unwrap_or_default())?;
+    of_each_table(&image, |connection, name| names(connection, IDS, [&name]).map(|columns| (name, columns)))
+}
+
+fn of_each_table<T>(
+    image: &[u8],
+    read: fn(&Connection, String) -> rusqlite::Result<T>,
+) -> Result<Vec<T>, StoreError> {
     if image.is_empty() {
         return Ok(Vec::new());
     }
-    read(&image).map_err(|error| StoreError::Unreadable(error.to_string()))
+    let all = open(image).and_then(|connection| {
+        names(&connection, TABLES, [])?.into_iter().map(|name| read(&connection, name)).collect()
+    });
+    all.map_err(|error| StoreError::Unreadable(error.to_string()))
 }
 
-fn read(image: &[u8]) -> rusqlite::Result<Vec<Table>> {
+fn open(image: &[u8]) -> rusqlite::Result<Connection> {
     let mut connection = Connection::open_in_memory()?;
     connection.deserialize_read_exact(MAIN_DB, image, image.len(), true)?;
     // Any order will do in place of the application's own, since nothing is looked up.
     connection.collation_needed(|connection, name| connection.create_collation(name, str::cmp))?;
-    names(&connection, TABLES, [])?.into_iter().map(|name| table(&connection, name)).collect()
+    Ok(connection)
 }
 
 fn table(connection: &Connection, name: String) -> rusqlite::Result<Table> {

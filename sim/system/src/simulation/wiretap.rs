@@ -6,6 +6,7 @@ use rt::sim::World;
 use rt::sim::machine::MachineId;
 use rt::sim::net::tap::{Dialed, Fate};
 use seedstorm::guest;
+use seedstorm::guest::tap::ReadFate;
 use seedstorm::guest::threads::caller::{self, Order};
 use seedstorm::plan::model::Deed;
 use seedstorm_protocols::sqlite;
@@ -86,10 +87,12 @@ pub(super) fn install(world: &World, system: &Arc<System>, wiretap: &Arc<Mutex<W
             && place_of(&own, id).is_some_and(|place| tap.lock().hear_lock(place, thread, &path()))
     })));
     let (own, tap) = (system.clone(), wiretap.clone());
-    guest::tap::set_for_reads(Some(Box::new(move |id, lock_start, path| {
-        let is_wanted = tap.lock().waits_for_a_file_read();
-        let place = is_wanted.then(|| place_of(&own, id)).flatten();
-        place.and_then(|place| tap.lock().hear_file_read(place, lock_start, &path())).unwrap_or_default()
+    guest::tap::set_for_reads(Some(Box::new(move |id, thread, lock_start, path| {
+        let is_wanted = tap.lock().waits_for_a_file_read() || tap.lock().locked_out.is_some();
+        match is_wanted.then(|| place_of(&own, id)).flatten() {
+            Some(place) => tap.lock().hear_file_read(place, thread, lock_start, &path()),
+            None => ReadFate::Pass,
+        }
     })));
 }
 
@@ -247,21 +250,36 @@ impl Wiretap {
 
     /// Reads of files are many, so they are events only until the trap has caught the one that it waits for.
     fn waits_for_a_file_read(&self) -> bool {
-        self.caught.is_none() && self.trap.as_ref().is_some_and(|(aim, _)| aim.shape.starts_with(FILE_READ))
+        let is_a_read = |aim: &InjectionPoint| aim.then.as_ref().unwrap_or(&aim.shape).starts_with(FILE_READ);
+        self.caught.is_none() && self.trap.as_ref().is_some_and(|(aim, _)| is_a_read(aim))
     }
 
+    /// A read that follows a transaction is locked out, so that the other threads of its process can use the database.
     fn hear_file_read(
         &mut self,
         place: (usize, u64),
+        thread: i32,
         lock_start: Option<u64>,
         path: &Path,
-    ) -> Option<Weak<()>> {
-        let path = path.to_string_lossy();
-        lock_start.is_none_or(|start| sqlite::begins_a_read(start, &path)).then_some(())?;
+    ) -> ReadFate {
+        let (path, own) = (path.to_string_lossy(), Some((place.0, thread)));
+        if lock_start.is_some_and(|start| !sqlite::begins_a_read(start, &path)) {
+            return ReadFate::Pass;
+        }
         // A file that is only opened may have any name, and need not belong to a database.
         let path = if lock_start.is_some() { sqlite::database_of(&path) } else { &path };
-        self.trace.hear_file_read(place, path).then(|| self.spring())??;
-        Some(Arc::downgrade(self.hold.insert(Arc::default())))
+        let follows_a_transaction = self.trap.as_ref().is_some_and(|(aim, _)| aim.then.is_some());
+        if self.waits_for_a_file_read() && self.trace.hear_file_read(place, path) && self.spring().is_some() {
+            if lock_start.is_none() || !follows_a_transaction {
+                return ReadFate::Hold(Arc::downgrade(self.hold.insert(Arc::default())));
+            }
+            self.locked_out = own;
+        }
+        if lock_start.is_some() && follows_a_transaction && self.locked_out == own {
+            ReadFate::Refuse
+        } else {
+            ReadFate::Pass
+        }
     }
 
     /// True if the lock is refused.

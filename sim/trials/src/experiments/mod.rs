@@ -186,6 +186,7 @@ async fn experiment(lab: &impl Lab, Visit { mut rehearsal, answers, walk }: Visi
     all.key_names = repetitions::find(lab, all).await;
     all.schedules = schedules::find(lab, all).await;
     all.stores_without_routines = lab.stores_without_routines().await;
+    all.declared_ids = lab.declared_ids().await;
     rehearsal
 }
 

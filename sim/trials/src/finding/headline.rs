@@ -5,7 +5,7 @@ use super::{Wording, clip, unmasked};
 use crate::judge::{Alarm, Flaw};
 use crate::observation::Observation;
 use crate::scene::Fault;
-use crate::state::{Change, REPEATED, STATUS, Source};
+use crate::state::{Change, MISDIRECTED, REPEATED, STATUS, Source};
 use seedstorm_plan::TrialKind;
 use seedstorm_protocols::pattern::is_random;
 use seedstorm_protocols::trace::Peer;
@@ -231,6 +231,9 @@ impl Wording<'_> {
         match found == expected || found == MASK {
             _ if found == REPEATED => {
                 Effect { verb: "give", found: format!("two rows the same {cell}"), expected: None }
+            }
+            _ if found == MISDIRECTED => {
+                Effect { verb: "make", found: format!("{cell} point to the wrong row"), expected: None }
             }
             true => Effect { verb: "leave", found: format!("{cell} wrong"), expected: None },
             false => Effect { verb: "leave", found: format!("{cell} at {found}"), expected: Some(expected) },

@@ -114,12 +114,17 @@ impl Judge<'_> {
         if let Some(restarted) = last_restarted.filter(|_| keeps_its_memory) {
             damage = self.without_draws_for_a_basket([seen, restarted], orders, damage, (most, are_small))?;
         }
-        damage = self.unless_due_to_skipped_ids(seen, damage)?;
+        if let Some(restarted) = last_restarted {
+            damage = self.without_old_draws([seen, restarted], orders, damage)?;
+        }
+        damage = self.unless_due_to_other_ids(seen, damage)?;
         self.if_it_repeats(scene, damage, orders)
     }
 
-    fn unless_due_to_skipped_ids(&mut self, seen: Seen<'_>, damage: Damage) -> Asked<Damage> {
-        if damage.changes.is_empty() || !self.is_due_to_skipped_ids(seen, &damage)? {
+    fn unless_due_to_other_ids(&mut self, seen: Seen<'_>, damage: Damage) -> Asked<Damage> {
+        if damage.changes.is_empty()
+            || !(self.is_due_to_skipped_ids(seen, &damage)? || self.is_in_another_entry(seen, &damage)?)
+        {
             return Ok(damage);
         }
         Ok(self

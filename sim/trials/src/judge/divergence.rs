@@ -137,8 +137,12 @@ fn has_keys(account: &Account) -> bool {
 
 impl Setting {
     pub(super) fn is_in_keys(&self, change: &Change) -> bool {
+        self.has_keys(&change.location)
+    }
+
+    pub(super) fn has_keys(&self, location: &Location) -> bool {
         let mut key_stores = self.rehearsal.stores.accounts.iter().filter(|account| has_keys(account));
-        key_stores.any(|account| change.location.store() == Some(&self.machines[account.machine]))
+        key_stores.any(|account| location.store() == Some(&self.machines[account.machine]))
     }
 
     fn outline<'c>(&self, change: &'c Change) -> Outline<'c> {

@@ -3,10 +3,10 @@
 
 use super::chance::have_the_same_statuses;
 use super::references::MaskSource;
-use super::{Asked, Damage, Judge, Seen, is_stored, is_within};
-use crate::scene::{Depth, Request, Scene, Variation};
+use super::{Asked, Damage, Judge, Seen, is_shown, is_stored, is_within};
+use crate::scene::{Depth, Order, Request, Scene, Variation};
 use crate::state::{Change, REPEATED, Row, is_empty_value};
-use seedstorm_protocols::pattern::has_digit;
+use seedstorm_protocols::pattern::{MASK, has_digit};
 
 /// A number with fewer digits has few values to choose from.
 const CODE_DIGITS: usize = 4;
@@ -70,6 +70,29 @@ impl Judge<'_> {
             }
         }
         Ok(())
+    }
+
+    /// A reference run may have drawn a word that its column already had, and which is therefore not masked. This masks a
+    /// drawn column wholly if a `restarted` run has a new value in the place of that word, as the scene that was `seen` has.
+    pub(super) fn without_old_draws(
+        &mut self,
+        [seen, restarted]: [Seen<'_>; 2],
+        orders: &[Order],
+        damage: Damage,
+    ) -> Asked<Damage> {
+        let is_new_for_old = |change: &Change| change.is_only_in(|[got, _]| got == MASK);
+        if !damage.changes.iter().any(is_new_for_old) {
+            return Ok(damage);
+        }
+        let (masks, usual) = (self.masks(Depth::Shown)?, self.reference(&damage.order, Depth::Shown)?);
+        for change in self.difference(restarted, usual, Depth::Shown)?.into_iter().filter(is_new_for_old) {
+            for column in
+                change.columns().into_iter().filter(|column| masks.is_noise(&change.location, column))
+            {
+                self.learn(Depth::Shown, MaskSource::Drawn(change.location.clone(), column.clone()));
+            }
+        }
+        self.nearest(seen, (orders, Depth::Shown), &is_shown)
     }
 
     /// Whether the small numbers that the reads show are totals, or can only count rows, since no stored value differs.

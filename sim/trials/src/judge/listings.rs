@@ -3,7 +3,7 @@
 
 use super::{Asked, Damage, Judge, Seen, is_stored};
 use crate::scene::{Depth, Request, Scene};
-use crate::state::{Change, Location, SkippedIds};
+use crate::state::{Change, Location, SkippedIds, split_number};
 use std::collections::BTreeSet;
 
 /// For one value of one request.
@@ -73,11 +73,45 @@ impl<'a> Judge<'a> {
             }
             let logs = self.logs_of_attempts(order, &skipped)?;
             let is_harmless = |change: Change| {
-                change.is_only_in(|values| skipped.may_come_from(values))
+                skipped.may_come_from(&change)
                     || logs.contains(&change.location)
                     || self.setting.is_incidental(&change.location)
             };
             if self.difference(seen, usual, Depth::Shown)?.into_iter().filter(is_stored).all(is_harmless) {
+                return Ok(true);
+            }
+        }
+        Ok(false)
+    }
+
+    /// Whether the stores hold the data of an order, and all of the `damage` is in reads whose link has led to an old
+    /// entry in only one of the two runs. Where ids are drawn, chance decides whether a new entry comes first in a list.
+    pub(super) fn is_in_another_entry(&self, seen: Seen<'_>, damage: &Damage) -> Asked<bool> {
+        let (rehearsal, idle) = (self.rehearsal(), self.reference(&[], Depth::Shown)?);
+        let is_harmless = |change: &Change| {
+            let is_ahead = |values: [&str; 2]| matches!(values.map(split_number), [Some(("", got)), Some(("", wanted))] if got > wanted);
+            self.setting.is_incidental(&change.location)
+                || self.setting.is_in_keys(change) && change.is_only_in(is_ahead)
+        };
+        for (order, changes) in damage.from_each.iter().filter(|_| self.is_all_stored()) {
+            let usual = self.reference(order, Depth::Shown)?;
+            let leads_elsewhere =
+                |name: &usize| match [seen, usual, idle].map(|run| run.get().links.get(name)) {
+                    [Some(own), Some(usual), Some(old)] => own != usual && [own, usual].contains(&old),
+                    _ => false,
+                };
+            let follows = |change: &Change| {
+                rehearsal
+                    .read_of(change)
+                    .is_some_and(|read| rehearsal.profiles[read].needs.iter().any(leads_elsewhere))
+            };
+            if changes.iter().all(follows)
+                && self
+                    .difference(seen, usual, Depth::Shown)?
+                    .iter()
+                    .filter(|it| is_stored(it))
+                    .all(is_harmless)
+            {
                 return Ok(true);
             }
         }

@@ -8,6 +8,7 @@
 //! |---|---|
 //! | `alarm`, `leniency` | what may be wrong, and the rules by which some of that only warns |
 //! | `references` | observations, and how a state differs from those of reference runs |
+//! | `ids` | the columns that count rows, the ids that are used again, and the values that point to them |
 //! | `lookalikes` | the values that look like times or tokens, and are data |
 //! | `divergence` | the sweep's one question: whether the stores differ |
 //! | `focus` | the few reads that show a damage, so that its experiments need not send the others |
@@ -34,6 +35,7 @@ mod focus;
 mod fresh;
 mod grounds;
 mod hidden;
+mod ids;
 mod jobs;
 mod leftovers;
 mod leniency;

@@ -4,7 +4,7 @@ use super::lookalikes::Lookalikes;
 use super::{Asked, Judge, Stop};
 use crate::observation::Observation;
 use crate::scene::{Depth, Order, Request, Scene, Variation};
-use crate::state::{Change, Location, Masks, Table};
+use crate::state::{Change, Location, MISDIRECTED, Masks, Table};
 use seedstorm_protocols::pattern::has_digit;
 use std::cell::RefCell;
 use std::collections::{BTreeMap, BTreeSet};
@@ -46,9 +46,11 @@ pub(super) enum MaskSource {
     /// A request once, and with a second one like it. If that does less, also after the other step of a race, and
     /// with that step in between.
     Counting([usize; 2], Option<[usize; 2]>),
+    /// A request alone, a rival that deletes rows alone, and both in each order.
+    Reusing([usize; 4]),
     /// A run whose reads were repeated.
     Rereading(usize),
-    /// A column of small random numbers.
+    /// A column of small random numbers, or of a few random words.
     Drawn(Location, String),
     /// A column that only tells how a job has gone.
     Retried(Location, String),
@@ -119,6 +121,10 @@ impl<'a> Judge<'a> {
         self.see(&Scene::reference(order, depth))
     }
 
+    pub(super) fn scene_of(&self, seen: Seen<'_>) -> &'a Scene {
+        &self.observations.all[seen.0].0
+    }
+
     fn mask_key(&self, depth: Depth) -> MaskKey {
         let has_reads = depth > Depth::Stored;
         MaskKey {
@@ -168,6 +174,9 @@ impl<'a> Judge<'a> {
                     with_a_rival.as_ref().map(|places| places.each_ref().map(|it| &seen(it).state));
                 masks.learn_counters([before, &seen(once).state, &seen(twice).state], with_a_rival, &given);
             }
+            Some(MaskSource::Reusing(places)) => {
+                masks.learn_reused_ids(places.each_ref().map(|place| &seen(place).state))
+            }
             Some(MaskSource::Rereading(place)) => {
                 seen(place).rereads.windows(2).for_each(|it| masks.learn_wholly([&it[0], &it[1]]))
             }
@@ -177,6 +186,7 @@ impl<'a> Judge<'a> {
             None => {
                 masks.are_times_free = self.setting.is_long();
                 masks.are_replies_ordered = *are_replies_ordered;
+                masks.declared_ids = self.declared_ids().into();
                 masks.note_sent(sent);
                 masks.ignore(&self.setting.ignore);
                 Lookalikes { exact: masks.exact, deadlines: masks.deadlines } = match reads {
@@ -198,15 +208,16 @@ impl<'a> Judge<'a> {
         wanted: Seen<'_>,
         depth: Depth,
     ) -> Asked<Vec<Change>> {
-        let masks = self.masks(depth)?;
-        let mut known = self.observations.differences.borrow_mut();
-        let entry = known.entry((self.mask_key(depth), [got.0, wanted.0]));
-        let compare = || {
-            let mut changes = masks.difference(&got.state, &wanted.state);
-            masks.add_wrong_deadlines(&mut changes, [&got.state, &wanted.state], got.skew_s(&wanted));
-            changes
-        };
-        Ok(entry.or_insert_with(compare).clone())
+        let (masks, comparison) = (self.masks(depth)?, (self.mask_key(depth), [got.0, wanted.0]));
+        if let Some(known) = self.observations.differences.borrow().get(&comparison) {
+            return Ok(known.clone());
+        }
+        let states = [&got.state, &wanted.state];
+        let mut changes = masks.compare(states, &self.guesses([got, wanted]));
+        masks.add_wrong_deadlines(&mut changes, states, got.skew_s(&wanted));
+        self.add_wrong_pointers(&mut changes, &masks, [got, wanted])?;
+        self.observations.differences.borrow_mut().insert(comparison, changes.clone());
+        Ok(changes)
     }
 
     pub(super) fn difference(&self, got: Seen<'_>, wanted: Seen<'_>, depth: Depth) -> Asked<Vec<Change>> {
@@ -300,7 +311,10 @@ impl<'a> Judge<'a> {
                 damage = self.nearest(got, allowed, counts)?;
             }
         }
-        let is_in_numbers = |it: &Change| it.is_only_in(|values| values.into_iter().all(has_digit));
+        // Which row a value points to can be compared with the other order only once the ids of that row are known.
+        let is_in_numbers = |it: &Change| {
+            it.is_only_in(|values| values[0] == MISDIRECTED || values.into_iter().all(has_digit))
+        };
         let numbered = damage.from_each.iter().find(|(_, changes)| changes.iter().any(is_in_numbers));
         let may_help =
             !damage.changes.is_empty() && (depth > Depth::Stored || !self.is_beyond_masks(&damage));
@@ -311,42 +325,10 @@ impl<'a> Judge<'a> {
             }
             damage = self.nearest(got, allowed, counts)?;
         }
+        if may_help && !damage.changes.is_empty() {
+            self.reusing(&damage, depth)?.into_iter().for_each(|source| self.learn(depth, source));
+            damage = self.nearest(got, allowed, counts)?;
+        }
         Ok(damage)
-    }
-
-    /// The runs that show which columns count the rows of a `request` of the `order`.
-    fn counting(
-        &self,
-        request: &Request,
-        (order, all): (&[Request], &[Order]),
-        depth: Depth,
-    ) -> Asked<MaskSource> {
-        let second = self.another_like(request, order)?;
-        let once = self.reference(std::slice::from_ref(request), depth)?;
-        let twice = self.reference(&[request.clone(), second.clone()], depth)?;
-        let with_a_rival = match all.iter().flatten().find(|other| other.step != request.step) {
-            Some(other)
-                if !self
-                    .locations_changed(Some(request), &second)?
-                    .is_superset(&self.locations_changed(None, request)?) =>
-            {
-                let behind = self.reference(&[other.clone(), request.clone()], depth)?;
-                Some([behind.0, self.reference(&[request.clone(), other.clone(), second], depth)?.0])
-            }
-            _ => None,
-        };
-        Ok(MaskSource::Counting([once.0, twice.0], with_a_rival))
-    }
-
-    /// The request that is likeliest to take effect after `request`, where a repetition would not. One in the `order` with
-    /// values of its own does. That of the second user differs in its login, and may have the same idempotency key.
-    fn another_like(&self, request: &Request, order: &[Request]) -> Asked<Request> {
-        let variant = order
-            .iter()
-            .find(|other| other.step == request.step && other.replacements != request.replacements);
-        Ok(match variant {
-            Some(variant) if variant.is_second == request.is_second => variant.clone(),
-            _ => self.fresh(request)?.unwrap_or_else(|| variant.unwrap_or(request).clone()),
-        })
     }
 }

@@ -44,7 +44,7 @@ pub(super) fn search(judge: &mut Judge<'_>, race: &Scene, seen: &Observation) ->
     Ok(None)
 }
 
-fn has_the_rival_waited(race: &Observation) -> bool {
+pub(super) fn has_the_rival_waited(race: &Observation) -> bool {
     race.answers[1].at_ns > race.released_ns
 }
 

@@ -7,7 +7,8 @@ use crate::player::is_promised;
 use crate::rehearsal::Rehearsal;
 use crate::scene::{Fault, InjectionPoint, Order, Scene};
 use crate::spec::TrialSpec;
-use seedstorm_protocols::trace::{Act, Event};
+use seedstorm_protocols::pattern::without_numbers;
+use seedstorm_protocols::trace::{Act, Event, FILE_READ};
 
 /// Of one request, in a first trial and in a thorough one.
 const MOST_POINTS: [usize; 2] = [12, 60];
@@ -21,6 +22,8 @@ pub(super) struct Standing {
     /// It is the first work of a transaction that writes what an earlier one has read. A hold at the write may come too
     /// late, when the locks that keep a rival out are taken.
     pub(super) follows_a_check: bool,
+    /// It is the first read after a commit, and the request writes again. It may take the rival's row for its own.
+    pub(super) reads_back: bool,
     /// The step also changes files or calls an external machine, which no rollback undoes.
     pub(super) has_other_effects: bool,
 }
@@ -85,16 +88,13 @@ impl<'a> Judge<'a> {
         chosen.extend(Vec::from_iter(
             places.iter().filter(|it| is_needed(it) && !chosen.contains(it)).take(most),
         ));
-        let aimed = |place: usize| {
-            let point = InjectionPoint::at(events, place);
+        let chosen = chosen.into_iter().map(|it| (InjectionPoint::at(events, it), likely.contains(&it)));
+        let after_commits = rehearsal.reads_after_commits(events, is_own).filter(|_| fault == Fault::Hold);
+        let aimed = |(point, is_likely): (InjectionPoint, bool)| {
             let at = format!("{}: {}", rehearsal.name(step), point.words());
-            PlannedScene {
-                at,
-                scene: Scene::new(requests.clone(), fault, Some(point)),
-                is_likely: likely.contains(&place),
-            }
+            PlannedScene { at, scene: Scene::new(requests.clone(), fault, Some(point)), is_likely }
         };
-        Ok(chosen.into_iter().map(aimed).collect())
+        Ok(chosen.chain(after_commits.take(most).map(|point| (point, false))).map(aimed).collect())
     }
 
     /// Which events of its reference run count as those of a request.
@@ -157,10 +157,31 @@ impl Rehearsal {
                 || fault == Fault::Kill && after.all(|it| it.act == Act::Lock))
     }
 
+    /// The first read after each of a request's transactions of SQLite but the last. Reads are no events of a reference
+    /// run, so each is known by the lock of that transaction.
+    fn reads_after_commits(
+        &self,
+        events: &[Event],
+        is_own: impl Fn(&Event) -> bool,
+    ) -> impl Iterator<Item = InjectionPoint> {
+        let is_a_lock = |place: &usize| is_own(&events[*place]) && self.begins_to_write(events, *place);
+        let mut locks = Vec::from_iter((0..events.len()).filter(is_a_lock));
+        locks.pop();
+        locks.into_iter().filter_map(|place| {
+            let read = format!("{FILE_READ}{}", without_numbers(self.sqlite_of(&events[place])?));
+            Some(InjectionPoint { then: Some(read), ..InjectionPoint::at(events, place) })
+        })
+    }
+
+    /// Whether an event is a lock that begins a transaction of SQLite that writes.
+    fn begins_to_write(&self, events: &[Event], place: usize) -> bool {
+        let next = events[place + 1..].iter().find(|it| it.act == Act::Lock || self.is_in_a_journal(it));
+        events[place].act == Act::Lock && next.is_some_and(|it| it.act != Act::Lock)
+    }
+
     /// Whether a lock begins a transaction that writes, and a rival may need that lock before it comes to its own check.
     fn is_a_gap_in_sqlite(&self, events: &[Event], place: usize, spec: &TrialSpec) -> bool {
-        let next = events[place + 1..].iter().find(|it| it.act == Act::Lock || self.is_in_a_journal(it));
-        next.is_some_and(|it| it.act != Act::Lock)
+        self.begins_to_write(events, place)
             && (spec.is_thorough()
                 || spec.other.is_some()
                 || events[..place].iter().any(|it| it.act == Act::Lock))
@@ -193,8 +214,18 @@ fn standing_of(
         commits: event.statement.commits || ends_a_call || own.len() == 1 && may_write(event),
         follows_a_check: is_the_first_work
             && own.iter().any(|it| may_write(it) || it.statement.writes.iter().any(is_checked)),
+        reads_back: is_the_first_work && !event.statement.reads.is_empty() && is_between_writes(event, all),
         has_other_effects,
     }
+}
+
+/// Whether nothing has been read since the last commit before an `event`, and another commit follows.
+fn is_between_writes(event: &Event, all: &[Event]) -> bool {
+    let Some(place) = all.iter().position(|other| std::ptr::eq(other, event)) else { return false };
+    let latest =
+        all[..place].iter().rfind(|other| other.statement.commits || !other.statement.reads.is_empty());
+    latest.is_some_and(|other| other.statement.commits)
+        && all[place + 1..].iter().any(|other| other.statement.commits)
 }
 
 impl Standing {

@@ -3,7 +3,7 @@
 use super::{Kind, PlannedScene, Turn, USUAL, lock_gap};
 use crate::judge::{Alarm, Asked, Flaw, Judge, allowed};
 use crate::observation::{Answer, Observation};
-use crate::scene::{Depth, Fault, Meeting, Request, Scene, SceneKind, Variation};
+use crate::scene::{Depth, Fault, InjectionPoint, Meeting, Request, Scene, SceneKind, Variation};
 use crate::setting::Prelude;
 use crate::spec::TrialSpec;
 use crate::subjects::Subject;
@@ -52,33 +52,46 @@ fn scenes(judge: &mut Judge<'_>, spec: &TrialSpec) -> Asked<Vec<PlannedScene>> {
 }
 
 /// The rival is sent earlier than in the visit, where it may have little to do: a purchase before the first deposit is
-/// refused, with whatever status. If the step can be repeated, this leads to a state in which both do their work.
+/// refused, with whatever status, and so is one without the cookie or the id of a basket. If the step can be repeated, this
+/// leads to a state in which both do their work.
 pub(crate) fn second_start(judge: &Judge<'_>, spec: &TrialSpec) -> Asked<Option<Prelude>> {
     let Some(other) = spec.other.filter(|it| judge.rehearsal().writes(*it)) else { return Ok(None) };
     let (own, rival) = (judge.setting.own(), judge.setting.as_a_rival(other.into()));
+    let rehearsal = judge.rehearsal();
+    let leads_up = rehearsal.profiles[own.step].sets_a_cookie || rehearsal.needs_a_value_of(other, own.step);
+    match start_after(judge, [&own, &rival], leads_up)? {
+        // A new cookie may no longer fit the tokens of the forms that the user has loaded.
+        None if leads_up => start_after(judge, [&own, &rival], false),
+        prelude => Ok(prelude),
+    }
+}
+
+/// The step is sent once before the race, and [leads up](Request::leads_up) to it or not.
+fn start_after(judge: &Judge<'_>, [own, rival]: [&Request; 2], leads_up: bool) -> Asked<Option<Prelude>> {
     let works_after = |first: &Request, request: &Request| -> Asked<bool> {
         let both = judge.reference(&[first.clone(), request.clone()], judge.memory.depth)?;
         Ok(both.answers[1].is_success && !judge.locations_changed(Some(first), request)?.is_empty())
     };
-    let works_alone =
-        judge.reference(std::slice::from_ref(&rival), judge.memory.depth)?.answers[0].is_success;
-    if !works_after(&own, &rival)?
+    let works_alone = judge.reference(std::slice::from_ref(rival), judge.memory.depth)?.answers[0].is_success;
+    let first = Request { leads_up, ..own.clone() };
+    if !works_after(&first, rival)?
         || works_alone
-            && judge.columns_changed(Some(&own), &rival)?.is_subset(&judge.columns_changed(None, &rival)?)
+            && judge.columns_changed(Some(&first), rival)?.is_subset(&judge.columns_changed(None, rival)?)
     {
         return Ok(None);
     }
-    let name = judge.rehearsal().name(judge.setting.step);
+    let name = judge.rehearsal().name(own.step);
     let after = |first: Request, how: &str| Prelude {
         requests: vec![first],
         words: format!("`{name}` had already been sent once{how}."),
         ..Prelude::default()
     };
-    if works_after(&own, &own)? {
-        return Ok(Some(after(own, "")));
+    if works_after(&first, own)? {
+        return Ok(Some(after(first, "")));
     }
-    let Some(fresh) = judge.fresh(&own)? else { return Ok(None) };
-    let is_a_way = works_after(&fresh, &own)? && works_after(&fresh, &rival)?;
+    let Some(fresh) = judge.fresh(own)? else { return Ok(None) };
+    let fresh = Request { leads_up, ..fresh };
+    let is_a_way = works_after(&fresh, own)? && works_after(&fresh, rival)?;
     Ok(is_a_way.then(|| after(fresh, ", with other values")))
 }
 
@@ -107,9 +120,9 @@ pub(super) fn between(
     let turned = (pair[0].step != pair[1].step).then(|| pair.iter().rev().cloned().collect());
     let mut all = Vec::new();
     for requests in [pair.to_vec()].into_iter().chain(turned) {
-        all.extend(
-            judge.aimed(spec, (requests, Fault::Hold), |it| it.follows_a_check || it.begins || it.commits)?,
-        );
+        all.extend(judge.aimed(spec, (requests, Fault::Hold), |it| {
+            it.follows_a_check || it.reads_back || it.begins || it.commits
+        })?);
     }
     let is_likely = all.is_empty() || !judge.rehearsal().is_heard(pair[0].step);
     let scene = Scene::new(pair.into(), Fault::Hold, None);
@@ -136,6 +149,12 @@ pub(super) fn judge(judge: &mut Judge<'_>, scene: &Scene) -> Asked<Vec<Alarm>> {
     if let Some(alarm) = deadlock(judge, &scene.at(judge.memory.depth))? {
         return Ok(vec![alarm]);
     } else if scene.kind == SceneKind::Race(Meeting::InStep) {
+        return Ok(Vec::new());
+    } else if has_failed_for_its_hold(judge, &scene.at(judge.memory.depth))? {
+        let name = judge.rehearsal().name(scene.requests[0].step);
+        judge.memory.omissions.insert(format!(
+            "`{name}` is unchecked before its transactions, since it sets no busy timeout for SQLite"
+        ));
         return Ok(Vec::new());
     }
     let (mut damage, scene) = (judge.judge(scene)?, scene.at(judge.memory.depth));
@@ -167,6 +186,28 @@ pub(super) fn judge(judge: &mut Judge<'_>, scene: &Scene) -> Asked<Vec<Alarm>> {
         error => error.map(Flaw::ServerError),
     };
     Ok(flaw.map(|it| Alarm::new(&scene, it)).into_iter().chain(damage).collect())
+}
+
+/// A request is held at a lock of SQLite by finding it taken, and may give up. That cannot happen for real if requests take
+/// turns on one connection. The rival then waits while the request is held inside a transaction, and does not give up too.
+fn has_failed_for_its_hold(judge: &Judge<'_>, race: &Scene) -> Asked<bool> {
+    let seen = judge.see(race)?;
+    let lock = seen.caught.map(|place| &seen.events[place]).filter(|event| event.act == Act::Lock);
+    let (Some(lock), held) = (lock, &seen.answers[0]) else { return Ok(false) };
+    // An error may take so long that it comes after the hold. It then comes without a rival too.
+    let is_an_error = |answer: &Answer| answer.status.is_none() || answer.is_a_server_error();
+    let alone = Scene { point: race.point.clone(), ..Scene::reference(&race.requests[..1], race.depth) };
+    let has_given_up = (lock.at_ns..=seen.released_ns).contains(&held.at_ns)
+        || is_an_error(held) && is_an_error(&judge.see(&alone.varied(Variation::Slow))?.answers[0]);
+    if !has_given_up {
+        return Ok(false);
+    }
+    let events = &judge.reference(&race.requests[..1], race.depth)?.get().events;
+    let Some(write) = events.iter().position(|event| judge.rehearsal().is_in_a_journal(event)) else {
+        return Ok(false);
+    };
+    let inside = judge.see(&Scene { point: Some(InjectionPoint::at(events, write)), ..race.clone() })?;
+    Ok(lock_gap::has_the_rival_waited(&inside))
 }
 
 /// A proxy may give up before the user does.

@@ -112,8 +112,12 @@ impl<'a, L: Lab> Player<'a, L> {
                 sender.walk.drop_cookies();
             }
             let (_, walk) = sender.submit(request, sender.walk.clone()).await;
-            // The visit's own user keeps the ids of the visit, so that the step stays the same request.
-            self.second = if request.is_second { Some(walk) } else { self.second };
+            // As a rule, the visit's own user keeps the ids of the visit, so that the step stays the same request.
+            if request.is_second {
+                self.second = Some(walk);
+            } else if request.leads_up {
+                self.walk = walk;
+            }
             sleep(if self.rehearsal.profiles[request.step].is_safe { PAUSE / 10 } else { PAUSE }).await;
         }
         Users { first: self.walk, second: self.second }
@@ -348,7 +352,7 @@ impl<'a, L: Lab> Player<'a, L> {
                 return Ok(all);
             }
             (_, requests) => {
-                let mut second = self.second.clone().unwrap_or_default();
+                let (mut first, mut second) = (walk.clone(), self.second.clone().unwrap_or_default());
                 for request in requests {
                     if !all.is_empty() {
                         self.settle(Depth::Stored).await;
@@ -359,10 +363,12 @@ impl<'a, L: Lab> Player<'a, L> {
                         self.reconnect(scene.depth, walk).await;
                     }
                     let sent =
-                        self.submit(request, if request.is_second { &second } else { walk }.clone()).await;
+                        self.submit(request, if request.is_second { &second } else { &first }.clone()).await;
                     // That user may have several steps to take, each with the values of the last.
                     if request.is_second && request.step != self.step {
                         second.clone_from(&sent.1);
+                    } else if request.leads_up {
+                        first.clone_from(&sent.1);
                     }
                     all.push(sent);
                     lab.release();

@@ -32,6 +32,11 @@ impl<L: Lab> Player<'_, L> {
         };
         let rival = async {
             until(|| scene.point.is_none() || has_ended.get() || self.lab.caught().is_some()).await;
+            // A thread that is locked out of a read gets in if it tries while the rival has the lock, since SQLite shares
+            // that within a process. It tries often at first, and then only ten times a second.
+            if scene.point.as_ref().is_some_and(|point| point.then.is_some()) {
+                sleep(QUIET).await;
+            }
             self.submit_during_a_hold(second, self.sender_of(second).walk, (scene, Duration::ZERO), seen)
                 .await
         };

@@ -1,15 +1,15 @@
 //! The columns that count their rows, as ids and order numbers do. A failed request may use up such a value, and two
 //! racing ones may get theirs in either order.
 
-use super::{Location, State, Table};
+use super::{Change, Location, State, Table};
 use seedstorm_protocols::pattern::MASK;
 use std::collections::{BTreeMap, BTreeSet};
 
 /// How many rows a location has, and the values of each column.
 #[derive(Default)]
-struct Summary {
-    rows: usize,
-    columns: BTreeMap<String, BTreeSet<String>>,
+pub(super) struct Summary {
+    pub(super) rows: usize,
+    pub(super) columns: BTreeMap<String, BTreeSet<String>>,
 }
 
 impl Summary {
@@ -26,7 +26,7 @@ pub(crate) fn split(value: &str) -> Option<(&str, u64)> {
     Some((prefix, text[prefix.len()..end].parse().ok()?))
 }
 
-fn summaries(state: &State, table: &Table) -> BTreeMap<Location, Summary> {
+pub(super) fn summaries(state: &State, table: &Table) -> BTreeMap<Location, Summary> {
     let mut all = BTreeMap::<Location, Summary>::new();
     for (location, row) in state.flat(table) {
         let summary = all.entry(location).or_default();
@@ -37,6 +37,14 @@ fn summaries(state: &State, table: &Table) -> BTreeMap<Location, Summary> {
     all
 }
 
+/// A column that seems to count its rows.
+pub(super) struct Counter {
+    pub(super) location: Location,
+    pub(super) column: String,
+    /// A second row has shown that.
+    pub(super) is_proven: bool,
+}
+
 /// From the states before a request, after it, and after a second one like it. In a race, `with_a_rival` has those after
 /// the rival and the request, and after the request, the rival and a second request. Its reply has `given` those values
 /// to later steps. Times count too, so only values that are `plain` do.
@@ -45,7 +53,7 @@ pub(super) fn find(
     with_a_rival: Option<[&State; 2]>,
     given: &[&str],
     is_plain: &dyn Fn(&Location, &str, &str) -> bool,
-) -> Vec<(Location, String)> {
+) -> Vec<Counter> {
     let (mut found, empty, none) = (Vec::new(), Summary::default(), BTreeSet::new());
     for table in states[1].tables().filter(|it| states[0].rows(it) != states[1].rows(it)) {
         let all = states.map(|state| summaries(state, table));
@@ -64,7 +72,8 @@ pub(super) fn find(
                     && counts(values, has_grown_again, given) == Some(true)
                     && (has_grown_again || !stalls(once) && !stalls(behind))
                 {
-                    found.push((location.clone(), column.clone()));
+                    let is_proven = has_grown_again || later.rows > once.rows;
+                    found.push(Counter { location: location.clone(), column: column.clone(), is_proven });
                 }
             }
         }
@@ -107,12 +116,12 @@ fn differ_in_numbers(values: [&str; 2], is_allowed: impl Fn((u64, u64)) -> bool)
 #[derive(Default)]
 pub(crate) struct SkippedIds {
     pub(super) pairs: BTreeSet<(u64, u64)>,
-    pub(super) locations: BTreeSet<Location>,
+    pub(super) columns: BTreeSet<(Location, String)>,
 }
 
 impl SkippedIds {
     pub(crate) fn are_in(&self, location: &Location) -> bool {
-        self.locations.contains(location)
+        self.columns.iter().any(|(own, _)| own == location)
     }
 
     pub(crate) fn is_empty(&self) -> bool {
@@ -134,9 +143,14 @@ impl SkippedIds {
             || differ_in_numbers([got, wanted], |(own, usual)| is_own(own) && is_usual(usual))
     }
 
-    /// Whether a number is as far ahead as one of the ids, as the counter that gives them is.
-    pub(crate) fn may_come_from(&self, values: [&str; 2]) -> bool {
-        let [Some((_, got)), Some((_, wanted))] = values.map(split) else { return false };
-        got > wanted && self.pairs.iter().any(|(own, usual)| own.checked_sub(*usual) == Some(got - wanted))
+    /// Whether other numbers are as far ahead as one of the ids, as the counter that gives them is.
+    pub(crate) fn may_come_from(&self, change: &Change) -> bool {
+        let is_as_far_ahead = |values: [&str; 2]| {
+            let [Some((_, got)), Some((_, wanted))] = values.map(split) else { return false };
+            got > wanted
+                && self.pairs.iter().any(|(own, usual)| own.checked_sub(*usual) == Some(got - wanted))
+        };
+        let is_an_id = |column: &String| self.columns.contains(&(change.location.clone(), column.clone()));
+        change.is_only_in(is_as_far_ahead) && !change.columns().into_iter().any(is_an_id)
     }
 }

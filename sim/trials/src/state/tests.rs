@@ -1,10 +1,11 @@
 //! Which states count as the same.
 
-use super::{Masks, State, Table, of_body};
+use super::{Change, Guesses, Masks, State, Table, of_body};
 use proptest::prelude::*;
 use proptest::test_runner::RngSeed;
 use seedstorm_protocols::pattern::MASK;
 use serde_json::{Value, json};
+use std::collections::BTreeSet;
 
 /// 1 January 2022.
 const NOW_MS: u64 = 1_640_995_200_000;
@@ -438,4 +439,83 @@ fn a_job_that_ends_hours_later_may_have_other_times_but_keeps_the_old_ones() {
         assert!(differ(&masks, &json!({ "text": one }), &json!({ "text": other })), "{one}");
     }
     assert!(differ(&masks, &json!({ "at": null }), &json!({ "at": "2022-01-01T02:10:00Z" })));
+}
+
+/// Each table has its name and its rows.
+fn tables(all: &[(&str, Value)]) -> State {
+    let mut state = State::default();
+    for (name, rows) in all {
+        state.add(Table::stored("db", name), rows.as_array().unwrap().iter().map(Value::to_string));
+    }
+    state
+}
+
+fn places(changes: &[Change]) -> Vec<String> {
+    let columns = |change: &Change| Vec::from_iter(change.columns().into_iter().cloned()).join(" ");
+    changes.iter().map(|change| format!("{} {}", change.location, columns(change))).collect()
+}
+
+#[test]
+fn an_id_that_is_used_again_is_masked_and_a_count_with_the_same_numbers_is_not() {
+    let state = |ids: &[u32], latest: u32, size: u32| {
+        let items = Value::from_iter(ids.iter().map(|id| json!({ "id": id })));
+        tables(&[("items", items), ("cart", json!([{ "latest": latest, "size": size }]))])
+    };
+    let (before, alone, last) = (state(&[1], 1, 1), state(&[1, 2], 2, 2), state(&[1], 1, 1));
+    let mut masks = Masks::new(&before, NOW_MS);
+    masks.learn_counters([&before, &alone, &state(&[1, 2, 3], 3, 3)], None, &[]);
+    assert_eq!(masks.difference(&state(&[2], 2, 1), &last).len(), 2);
+    masks.learn_reused_ids([&alone, &state(&[], 1, 0), &state(&[], 2, 0), &last]);
+    assert_eq!(masks.difference(&state(&[2], 2, 1), &last), []);
+    assert_eq!(places(&masks.difference(&state(&[2], 2, 2), &last)), ["db: cart size"]);
+}
+
+#[test]
+fn a_guessed_id_may_differ_after_a_success_only_if_another_table_bears_that_out() {
+    let state = |number: u32, counter: u32| {
+        tables(&[("first", json!([{ "n": number }])), ("counter", json!([{ "next": counter }]))])
+    };
+    let (before, once) = (tables(&[("counter", json!([{ "next": 0 }]))]), state(1, 1));
+    let mut masks = Masks::new(&before, NOW_MS);
+    masks.learn_counters([&before, &once, &once], None, &[]);
+    let with = |masks: &Masks, got: State, has_counters: bool| {
+        let guesses = Guesses::Doubted { may_be_a_counter: Box::new(|_| has_counters) };
+        places(&masks.compare([&got, &once], &guesses))
+    };
+    let doubted = |masks: &Masks, got: State| with(masks, got, true);
+    assert_eq!(with(&masks, state(2, 2), false), ["db: counter next", "db: first n"]);
+    let mut declared = masks.clone();
+    declared.declared_ids = BTreeSet::from([(Table::stored("db", "first"), "n".to_owned())]).into();
+    assert_eq!(doubted(&declared, state(2, 1)), [""; 0]);
+    assert_eq!(masks.difference(&state(2, 1), &once), []);
+    assert_eq!(doubted(&masks, state(2, 1)), ["db: first n"]);
+    assert_eq!(doubted(&masks, state(2, 2)), [""; 0]);
+    masks.learn([&once, &state(8, 1)]);
+    assert_eq!(doubted(&masks, state(2, 1)), [""; 0], "it has moved with the store's own counters");
+}
+
+#[test]
+fn a_pointer_follows_its_row_and_an_id_that_equals_it_by_chance_need_not() {
+    // The ids of the paid sale and of the gift, the sale of the payment, and the numbers of a shared counter.
+    let state = |[paid, gift]: [u32; 2], sale: u32, numbers: Option<[u32; 2]>| {
+        let sales = json!([{ "id": paid, "kind": "paid" }, { "id": gift, "kind": "gift" }]);
+        let mut all = vec![("sales", sales), ("payments", json!([{ "id": 1, "sale": sale }]))];
+        for (name, number) in ["invoices", "notes"].into_iter().zip(numbers.into_iter().flatten()) {
+            all.push((name, json!([{ "number": number }])));
+        }
+        tables(&all)
+    };
+    let mut masks = Masks::new(&State::default(), NOW_MS);
+    let once = tables(&[("sales", json!([{ "id": 1, "kind": "paid" }]))]);
+    masks.learn_counters([&State::default(), &once, &state([1, 2], 1, None)], None, &[]);
+    let wrong = |states: [State; 3]| {
+        let mut changes = Vec::new();
+        masks.add_wrong_pointers(&mut changes, states.map(|state| masks.ids(&state)).each_ref());
+        places(&changes)
+    };
+    let of = |got| wrong([got, state([1, 2], 1, None), state([2, 1], 2, None)]);
+    assert_eq!(of(state([1, 2], 2, None)), ["db: payments sale"]);
+    assert_eq!([of(state([2, 1], 2, None)), of(state([3, 2], 3, None))], [[""; 0]; 2]);
+    let numbered = [([1, 2], [2, 1]), ([1, 2], [1, 2]), ([2, 1], [2, 1])];
+    assert_eq!(wrong(numbered.map(|(ids, numbers)| state(ids, ids[0], Some(numbers)))), [""; 0]);
 }

@@ -436,6 +436,10 @@ impl Lab for SimulatedLab<'_> {
         self.find_stores_without_routines().await
     }
 
+    async fn declared_ids(&self) -> BTreeSet<(usize, String, String)> {
+        self.find_declared_ids().await
+    }
+
     async fn burn_ids(&self) {
         self.burn_ids_of_stores().await;
     }

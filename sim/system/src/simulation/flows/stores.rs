@@ -53,6 +53,9 @@ fn dial(account: &Account, host: IpAddr) -> Dial {
     })
 }
 
+/// Reads the files of a database: itself, its log and its journal.
+type ReadSqlite<T> = fn(&[u8], Option<&[u8]>, Option<&[u8]>) -> Result<Vec<T>, StoreError>;
+
 impl SimulatedLab<'_> {
     fn passwords(&self, server: &Account) -> Vec<String> {
         let (system, outputs) = (&self.context.system, &self.context.notes().outputs);
@@ -111,8 +114,10 @@ impl SimulatedLab<'_> {
         }
         for file in wanted.sqlite.difference(&stores.known.sqlite) {
             let name = format!("SQLite's {} on {}", self.with_plain_paths(&file.1), self.machines[file.0]);
-            let contents =
-                self.read_sqlite(file).await.map(|tables| Contents { tables, ..Contents::default() });
+            let contents = self
+                .read_sqlite(file, sqlite::tables)
+                .await
+                .map(|tables| Contents { tables, ..Contents::default() });
             stores.sqlite.extend(
                 self.take_note((&mut stores.names, &mut stores.omissions), name, contents)
                     .then(|| file.clone()),
@@ -173,7 +178,11 @@ impl SimulatedLab<'_> {
         matches!(heads, Some([Some(head)]) if head == sqlite::MAGIC)
     }
 
-    async fn read_sqlite(&self, (machine, path): &(usize, String)) -> Result<Vec<Table>, StoreError> {
+    async fn read_sqlite<T>(
+        &self,
+        (machine, path): &(usize, String),
+        read: ReadSqlite<T>,
+    ) -> Result<Vec<T>, StoreError> {
         let paths = ["", sqlite::LOG, sqlite::JOURNAL].map(|end| format!("{path}{end}"));
         let files = self.read_files(*machine, paths, usize::MAX).await;
         let [Some(database), log, journal] =
@@ -181,7 +190,18 @@ impl SimulatedLab<'_> {
         else {
             return Ok(Vec::new());
         };
-        rt::sim::outside(|| sqlite::tables(&database, log.as_deref(), journal.as_deref()))
+        rt::sim::outside(|| read(&database, log.as_deref(), journal.as_deref()))
+    }
+
+    pub(super) async fn find_declared_ids(&self) -> BTreeSet<(usize, String, String)> {
+        let (files, mut all) = (self.stores.borrow().sqlite.clone(), BTreeSet::new());
+        for file in &files {
+            // The report names a database that cannot be read, and none of its rows is compared.
+            for (table, columns) in self.read_sqlite(file, sqlite::id_columns).await.unwrap_or_default() {
+                all.extend(columns.into_iter().map(|column| (file.0, table.clone(), column)));
+            }
+        }
+        all
     }
 
     pub(super) async fn dump_stores(&self) -> Vec<Dumped> {
@@ -195,7 +215,7 @@ impl SimulatedLab<'_> {
         }
         self.stores.borrow_mut().servers = servers;
         for file in &files {
-            all.push((file.0, false, self.read_sqlite(file).await));
+            all.push((file.0, false, self.read_sqlite(file, sqlite::tables).await));
         }
         let dumped = |(machine, has_keys, tables): (usize, bool, Result<Vec<Table>, StoreError>)| {
             let tables = tables.map(|all| all.into_iter().map(|it| (it.name, it.rows)).collect());

@@ -3,15 +3,19 @@
 mod counts;
 mod deadlines;
 mod order;
+mod pointers;
+mod reuse;
 mod totals;
 
 use super::change::{Change, differing, is_empty_value};
 use super::rows::{Row, flatten};
 use super::shapes::{Shape, is_a_date, is_a_token, shape_of, steady};
-use super::{Location, Source, State};
+use super::{Location, Source, State, Table};
 use crate::rehearsal::Touch;
+pub(crate) use counts::Guesses;
 pub(crate) use deadlines::{Deadline, precision_s};
 use order::ORDER;
+pub(crate) use pointers::MISDIRECTED;
 use seedstorm_protocols::exact_json;
 use seedstorm_protocols::pattern::MASK;
 use std::collections::{BTreeMap, BTreeSet};
@@ -30,7 +34,15 @@ enum Mask {
     New,
     /// The same, in a column that counts its rows. No two rows may share a value.
     Counted,
+    /// As [`Mask::Counted`], but no experiment could add a second row. So it may be a quantity that looks like a first id.
+    Guessed,
     Whole,
+}
+
+impl Mask {
+    fn counts(self) -> bool {
+        matches!(self, Mask::Counted | Mask::Guessed)
+    }
 }
 
 /// The values of one shape in one column.
@@ -81,7 +93,8 @@ pub(crate) struct Masks {
     sent: String,
     /// What the file does not want compared.
     ignored: Vec<String>,
-    /// The columns and values of the state before the step.
+    /// The state before the step, and its columns and values.
+    before: Rc<State>,
     old: Rc<BTreeMap<Location, BTreeSet<(String, String)>>>,
     /// How many rows each location had then, and what its numbers added up to.
     old_sizes: Rc<BTreeMap<Location, usize>>,
@@ -93,6 +106,10 @@ pub(crate) struct Masks {
     /// Each with whether all reference runs have agreed with it.
     totals: BTreeMap<Total, bool>,
     columns: BTreeMap<Location, BTreeMap<String, Mask>>,
+    /// The columns that their store declares as primary or foreign keys.
+    pub(crate) declared_ids: Rc<BTreeSet<(Table, String)>>,
+    /// The id that a new row gets with and without the deletion of another, in each column that has it.
+    reused: BTreeMap<Location, BTreeSet<(String, String)>>,
     /// Reference runs disagree on how many rows these have.
     unchecked: BTreeSet<Location>,
 }
@@ -106,6 +123,7 @@ impl Masks {
         }
         let masks = Masks {
             now_s: now_ms as f64 / 1e3,
+            before: before.clone().into(),
             old: old.into(),
             old_sizes: old_sizes.into(),
             ..Masks::default()
@@ -210,6 +228,10 @@ impl Masks {
         self.ignored.iter().any(fits)
     }
 
+    fn old_size(&self, location: &Location) -> usize {
+        self.old_sizes.get(location).copied().unwrap_or(0)
+    }
+
     fn is_new(&self, location: &Location, cell: &(String, String)) -> bool {
         !is_empty_value(&cell.1) && self.old.get(location).is_none_or(|old| !old.contains(cell))
     }
@@ -221,6 +243,7 @@ impl Masks {
                 match (masks.and_then(|masks| masks.get(&cell.0)), steady(&cell.1, self.now_s, &self.sent)) {
                     (Some(Mask::Whole), _) => return None,
                     _ if self.is_ignored(location, &cell.0) => return None,
+                    _ if self.is_reused(location, &cell) => MASK.to_owned(),
                     (Some(_), value) if value != cell.1 || self.is_new(location, &cell) => MASK.to_owned(),
                     (None, _) if self.is_exact(location, &cell.0, &cell.1) => cell.1,
                     (None, value)
@@ -275,6 +298,7 @@ impl Masks {
 
     /// Masks as little as makes two reference runs of the same requests equal.
     pub(crate) fn learn(&mut self, states: [&State; 2]) {
+        self.confirm_guesses(states);
         self.learn_with(&[Mask::New, Mask::Whole], states);
         self.learn_totals(states);
     }
@@ -313,6 +337,10 @@ impl Masks {
     }
 
     pub(crate) fn difference(&self, got: &State, wanted: &State) -> Vec<Change> {
+        self.compare([got, wanted], &Guesses::Trusted)
+    }
+
+    pub(crate) fn compare(&self, [got, wanted]: [&State; 2], guesses: &Guesses<'_>) -> Vec<Change> {
         let mut changes = Vec::new();
         for (location, [mut more, mut less]) in self.unmatched([got, wanted]) {
             let nearest = |row: &Row, others: &[Row]| {
@@ -325,7 +353,7 @@ impl Masks {
             }
             changes.extend(less.into_iter().map(|row| Change::new(&location, None, Some(row))));
         }
-        self.account_for_counters(&mut changes, [got, wanted]);
+        self.account_for_counters(&mut changes, [got, wanted], guesses);
         changes.extend(self.wrong_totals([got, wanted]));
         changes.extend(self.reorderings([got, wanted]));
         changes
@@ -334,7 +362,13 @@ impl Masks {
     /// The columns that it has learned to mask.
     pub(crate) fn names(&self) -> impl Iterator<Item = String> {
         let tables = self.columns.iter().filter(|(location, _)| location.source() != Source::Files);
-        tables.flat_map(|(location, columns)| columns.keys().map(move |column| column_name(location, column)))
+        let reused = self
+            .reused
+            .iter()
+            .flat_map(|(location, cells)| cells.iter().map(move |(column, _)| column_name(location, column)));
+        tables
+            .flat_map(|(location, columns)| columns.keys().map(move |column| column_name(location, column)))
+            .chain(reused)
     }
 
     /// The columns in which two states differ, and only the shapes of the values have hidden that.
@@ -364,9 +398,14 @@ impl Masks {
     /// The columns that it takes for noise, each with whether that holds for empty and old values too.
     pub(crate) fn noise(&self) -> impl Iterator<Item = (String, bool)> {
         self.columns.iter().flat_map(|(location, columns)| {
-            let noisy = columns.iter().filter(|it| *it.1 != Mask::Counted);
+            let noisy = columns.iter().filter(|(_, mask)| !mask.counts());
             noisy.map(move |(column, mask)| (column_name(location, column), *mask == Mask::Whole))
         })
+    }
+
+    /// Whether equal runs have disagreed on the new values of a column.
+    pub(crate) fn is_noise(&self, location: &Location, column: &str) -> bool {
+        self.columns.get(location).and_then(|masks| masks.get(column)) == Some(&Mask::New)
     }
 
     /// The [noise](Self::noise) that would explain a change. None explains a whole row.

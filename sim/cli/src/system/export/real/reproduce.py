@@ -106,7 +106,10 @@ class Trial:
             about, follows_a_job = self.about(step), bool(sent) and self.plan["has_jobs"]
             time.sleep(SETTLING_S if follows_a_job else 0)
             sent.append(self.submit(step, sent[-1][1].twin() if follows_a_job else self.sender(about["is_second"])))
-            self.second = sent[-1][1] if about["leads_up"] else self.second
+            if about["leads_up"] and about["is_second"]:
+                self.second = sent[-1][1]
+            elif about["leads_up"]:
+                self.visitor = sent[-1][1]
         return sent
 
     def hold(self, tracer: Tracer) -> list[Sent]:

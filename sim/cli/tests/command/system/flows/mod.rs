@@ -12,6 +12,8 @@ mod files;
 mod findings;
 mod habits;
 #[cfg(feature = "second-tier")]
+mod ids;
+#[cfg(feature = "second-tier")]
 mod lock_gap;
 #[cfg(feature = "second-tier")]
 mod long;

@@ -1,0 +1,82 @@
+//! Racing requests may get other ids than in a serial order, but that excuses nothing else.
+
+use crate::Sandbox;
+
+/// The visit posts to the `paths`, and then reads all tables. The first step gives `${cart}`, and `/form` is a read
+/// that gives `${form}`.
+#[track_caller]
+fn race(paths: &[&str], bug: &str, code: i32) -> String {
+    let step = |path: &&str| match *path {
+        "/form" => "[[flow.step]]\npath = '/form'\nextract.form = '/form'\n".to_owned(),
+        _ => format!("[[flow.step]]\nmethod = 'POST'\npath = '{path}'\n"),
+    };
+    let gives = if paths.concat().contains("${cart}") { "extract.cart = '/cart'\n" } else { "" };
+    let (first, later) = (step(&paths[0]), String::from_iter(paths[1..].iter().map(step)));
+    let sandbox = Sandbox::new();
+    sandbox.write("ids.py", include_str!("ids.py"));
+    sandbox.write("visit.toml", format!("[[flow]]\n{first}{gives}{later}[[flow.step]]\npath = '/all'\n"));
+    let file = format!(
+        "faults.kinds = ['races']\n\
+         [[machine]]\nname = 'api'\nready.tcp = 8080\n\
+         command = ['/usr/bin/python3', '-S', '-B', 'ids.py', '{bug}']\n\
+         [workload]\nkind = 'flows'\nprotocol = 'http'\nport = 8080\nscenario = 'visit.toml'\n"
+    );
+    sandbox.test(&file, 8, code)
+}
+
+/// It passes without the `bug`, and with it the screen has the `words`.
+#[track_caller]
+fn assert_follows(paths: &[&str], bug: &str, words: &str) {
+    let sound = race(paths, "sound", 0);
+    assert!(!sound.contains("-damage"), "{sound}");
+    let screen = race(paths, bug, 1);
+    assert!(screen.contains(words), "{screen}");
+}
+
+#[test]
+fn the_id_of_a_deleted_row_may_be_used_again_and_excuses_no_count() {
+    assert_follows(&["/add_item", "/check_out"], "size", "`shop.size` at 2");
+}
+
+#[test]
+fn a_reference_has_to_point_to_the_same_row_whatever_its_id_is() {
+    for path in ["/pay/id", "/pay/token"] {
+        assert_follows(&[path, "/give"], "latest", "`payment.sale` point to the wrong row");
+    }
+}
+
+#[test]
+fn a_count_in_the_only_row_of_a_table_is_no_id() {
+    assert_follows(&["/vote"], "vote", ".votes` at 2");
+}
+
+#[test]
+fn a_request_that_succeeds_may_use_up_an_id() {
+    assert!(!race(&["/like"], "sound", 0).contains("-damage"));
+}
+
+#[test]
+fn a_rank_that_equals_an_id_is_no_reference() {
+    assert!(!race(&["/revise/ranked", "/revise/plain"], "sound", 0).contains("serializability"));
+}
+
+#[test]
+fn giving_up_on_a_lock_fails_a_race_only_if_a_rival_can_have_that_lock() {
+    assert!(race(&["/revise/plain"], "impatient in turn", 0).contains("sets no busy timeout"));
+    assert!(race(&["/revise/plain"], "impatient", 1).contains("`sale`"));
+}
+
+#[test]
+fn a_step_races_with_one_that_needs_its_cookie() {
+    assert_follows(&["/fill_cart", "/redeem"], "stale", "`cart.total` at 370");
+}
+
+#[test]
+fn a_step_races_with_one_that_needs_its_effect_and_is_refused_with_its_cookie() {
+    assert_follows(&["/fill_cart", "/form", "/restock/${form}"], "stale", "`shop.stock` at 50");
+}
+
+#[test]
+fn a_step_races_with_one_that_needs_its_id() {
+    assert_follows(&["/fill_cart/by-id", "/cancel/${cart}"], "stale", "`shop.stock` at 50");
+}

@@ -1,0 +1,117 @@
+//! The experiments on the ids of new rows: which columns count, which ids are used again, and what points to them.
+
+use super::references::MaskSource;
+use super::{Asked, Damage, Judge, Seen};
+use crate::scene::{Depth, Order, Request, Scene};
+use crate::state::{Change, Guesses, Masks, Table};
+use seedstorm_protocols::pattern::{MASK, has_digit};
+use std::collections::BTreeSet;
+
+impl Judge<'_> {
+    /// The runs that show which columns count the rows of a `request` of the `order`.
+    pub(super) fn counting(
+        &self,
+        request: &Request,
+        (order, all): (&[Request], &[Order]),
+        depth: Depth,
+    ) -> Asked<MaskSource> {
+        let second = self.another_like(request, order)?;
+        let once = self.reference(std::slice::from_ref(request), depth)?;
+        let twice = self.reference(&[request.clone(), second.clone()], depth)?;
+        let with_a_rival = match all.iter().flatten().find(|other| other.step != request.step) {
+            Some(other)
+                if !self
+                    .locations_changed(Some(request), &second)?
+                    .is_superset(&self.locations_changed(None, request)?) =>
+            {
+                let behind = self.reference(&[other.clone(), request.clone()], depth)?;
+                Some([behind.0, self.reference(&[request.clone(), other.clone(), second], depth)?.0])
+            }
+            _ => None,
+        };
+        Ok(MaskSource::Counting([once.0, twice.0], with_a_rival))
+    }
+
+    /// The request that is likeliest to take effect after `request`, where a repetition would not. One in the `order` with
+    /// values of its own does. That of the second user differs in its login, and may have the same idempotency key.
+    fn another_like(&self, request: &Request, order: &[Request]) -> Asked<Request> {
+        let variant = order
+            .iter()
+            .find(|other| other.step == request.step && other.replacements != request.replacements);
+        Ok(match variant {
+            Some(variant) if variant.is_second == request.is_second => variant.clone(),
+            _ => self.fresh(request)?.unwrap_or_else(|| variant.unwrap_or(request).clone()),
+        })
+    }
+
+    /// The runs that show whether a request gets the id of a row that its rival has deleted. There are none unless the
+    /// `damage` from an order of two steps is in numbers alone.
+    pub(super) fn reusing(&self, damage: &Damage, depth: Depth) -> Asked<Vec<MaskSource>> {
+        let may_be_an_id = |change: &Change| {
+            change.is_only_in(|values| values.iter().all(|value| *value == MASK || has_digit(value)))
+        };
+        let mut orders = damage.from_each.iter().filter(|(_, changes)| changes.iter().any(may_be_an_id));
+        let deletes = |request: &Request| self.rehearsal().may_delete(request.step);
+        let is_a_pair = |order: &Order| order.len() == 2 && order[0].step != order[1].step;
+        let Some((pair, _)) = orders.find(|(order, _)| is_a_pair(order)) else { return Ok(Vec::new()) };
+        let mut sources = Vec::new();
+        for [request, rival] in [[&pair[0], &pair[1]], [&pair[1], &pair[0]]] {
+            if deletes(rival) {
+                let run = |order: &[&Request]| {
+                    Ok(self.reference(&Vec::from_iter(order.iter().copied().cloned()), depth)?.0)
+                };
+                let runs =
+                    [run(&[request])?, run(&[rival])?, run(&[request, rival])?, run(&[rival, request])?];
+                sources.push(MaskSource::Reusing(runs));
+            }
+        }
+        Ok(sources)
+    }
+
+    /// Adds the values that point to other rows after a race than after the serial order that is `wanted`.
+    pub(super) fn add_wrong_pointers(
+        &self,
+        changes: &mut Vec<Change>,
+        masks: &Masks,
+        [got, wanted]: [Seen<'_>; 2],
+    ) -> Asked<()> {
+        let order = self.scene_of(wanted);
+        if !self.scene_of(got).is_a_race() || !order.is_a_reference() || order.requests.len() != 2 {
+            return Ok(());
+        }
+        let [own, usual] = [got, wanted].map(|run| masks.ids(&run.state));
+        if own.may_point_elsewhere(&usual) {
+            let requests = order.requests.iter().rev().cloned().collect();
+            let reversed = masks.ids(&self.see(&Scene { requests, ..order.clone() })?.state);
+            masks.add_wrong_pointers(changes, [&own, &usual, &reversed]);
+        }
+        Ok(())
+    }
+
+    pub(super) fn declared_ids(&self) -> BTreeSet<(Table, String)> {
+        let declared = self.rehearsal().declared_ids.iter();
+        declared
+            .map(|(machine, table, column)| {
+                (Table::stored(&self.setting.machines[*machine], table), column.clone())
+            })
+            .collect()
+    }
+
+    /// A request that fails may have taken an id from any counter, also from one in memory.
+    pub(super) fn guesses(&self, [got, wanted]: [Seen<'_>; 2]) -> Guesses<'_> {
+        let have_succeeded = |run: Seen<'_>| run.answers.iter().all(|answer| answer.is_success);
+        if self.scene_of(got).is_a_reference()
+            || self.setting.is_long()
+            || !got.retries.is_empty()
+            || !have_succeeded(got)
+        {
+            return Guesses::Trusted;
+        }
+        // If both were accepted where one should be refused, a second count that is too high is more of the same damage.
+        // Only Redis has no other way to give ids.
+        let is_as_usual = have_succeeded(wanted);
+        Guesses::Doubted {
+            may_be_a_counter: Box::new(move |location| is_as_usual || self.setting.has_keys(location)),
+        }
+    }
+}
