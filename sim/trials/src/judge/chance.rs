@@ -114,9 +114,7 @@ impl Judge<'_> {
         if let Some(restarted) = last_restarted.filter(|_| keeps_its_memory) {
             damage = self.without_draws_for_a_basket([seen, restarted], orders, damage, (most, are_small))?;
         }
-        if let Some(restarted) = last_restarted {
-            damage = self.without_old_draws([seen, restarted], orders, damage)?;
-        }
+        damage = self.without_old_draws(seen, last_restarted, orders, damage)?;
         damage = self.unless_due_to_other_ids(seen, damage)?;
         self.if_it_repeats(scene, damage, orders)
     }

@@ -76,14 +76,15 @@ impl Judge<'_> {
     /// drawn column wholly if a `restarted` run has a new value in the place of that word, as the scene that was `seen` has.
     pub(super) fn without_old_draws(
         &mut self,
-        [seen, restarted]: [Seen<'_>; 2],
+        seen: Seen<'_>,
+        restarted: Option<Seen<'_>>,
         orders: &[Order],
         damage: Damage,
     ) -> Asked<Damage> {
         let is_new_for_old = |change: &Change| change.is_only_in(|[got, _]| got == MASK);
-        if !damage.changes.iter().any(is_new_for_old) {
+        let Some(restarted) = restarted.filter(|_| damage.changes.iter().any(is_new_for_old)) else {
             return Ok(damage);
-        }
+        };
         let (masks, usual) = (self.masks(Depth::Shown)?, self.reference(&damage.order, Depth::Shown)?);
         for change in self.difference(restarted, usual, Depth::Shown)?.into_iter().filter(is_new_for_old) {
             for column in
