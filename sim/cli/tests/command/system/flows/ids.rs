@@ -63,7 +63,7 @@ fn a_rank_that_equals_an_id_is_no_reference() {
 #[test]
 fn giving_up_on_a_lock_fails_a_race_only_if_a_rival_can_have_that_lock() {
     assert!(race(&["/revise/plain"], "impatient in turn", 0).contains("sets no busy timeout"));
-    assert!(race(&["/revise/plain"], "impatient", 1).contains("`sale`"));
+    assert!(race(&["/revise/plain"], "impatient", 1).contains("`shop.version` at 2"));
 }
 
 #[test]
