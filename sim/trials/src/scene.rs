@@ -259,6 +259,8 @@ pub struct Scene {
     pub(crate) only_reads: Vec<usize>,
     /// An hour passes before the reads, so that caches have expired.
     pub(crate) reads_late: bool,
+    /// The reads are sent with the cookies that the first request has left its user, and not the last.
+    pub(crate) keeps_first_cookies: bool,
     /// The reads that are repeated at the end, to see in what they vary by themselves.
     pub(crate) rereads: Vec<usize>,
 }

@@ -1,7 +1,7 @@
 //! Reads every schema of MySQL or MariaDB that the user may see.
 
 use super::client::{Client, ColumnType, ResultSet};
-use crate::sql::dump::{Row, Sql, contents, selecting};
+use crate::sql::dump::{Row, Sql, contents, pairs, selecting};
 use crate::stores::table::{Contents, blob, text};
 use crate::stores::{ClientError, Dump, Reading, Wire};
 use crate::{Login, exact_json};
@@ -14,6 +14,7 @@ const SETTINGS: &str = "SET SESSION TRANSACTION ISOLATION LEVEL REPEATABLE READ;
     /*!80003 , information_schema_stats_expiry = 0 */";
 const SOURCE: &str =
     "CONCAT('`', REPLACE(table_schema, '`', '``'), '`.`', REPLACE(table_name, '`', '``'), '`')";
+const NAME: &str = "IF(table_schema = DATABASE(), table_name, CONCAT(table_schema, '.', table_name))";
 const SCOPE: &str = "table_schema NOT IN ('mysql', 'sys', 'information_schema', 'performance_schema')";
 
 struct Server {
@@ -47,7 +48,7 @@ impl Dump for Server {
     fn contents(&mut self) -> Reading<'_, Contents> {
         let sql = format!(
             "START TRANSACTION READ ONLY; \
-             SELECT IF(table_schema = DATABASE(), table_name, CONCAT(table_schema, '.', table_name)), {SOURCE} \
+             SELECT {NAME}, {SOURCE} \
              FROM information_schema.tables WHERE {SCOPE} AND table_type IN ('BASE TABLE', 'SYSTEM VERSIONED')"
         );
         Box::pin(async move {
@@ -71,6 +72,13 @@ impl Dump for Server {
             let script: String = self.ask(&statements).await?.into_iter().flatten().flatten().collect();
             self.ask(&(script + "COMMIT")).await.map(drop)
         })
+    }
+
+    fn id_columns(&mut self) -> Reading<'_, Vec<(String, String)>> {
+        let sql = format!(
+            "SELECT {NAME}, column_name FROM information_schema.columns WHERE {SCOPE} AND extra LIKE '%auto_increment%'"
+        );
+        Box::pin(async move { self.ask(&sql).await.map(pairs) })
     }
 }
 

@@ -1,7 +1,7 @@
 //! Reads every schema of one database of PostgreSQL.
 
 use super::client::Client;
-use crate::sql::dump::{Row, Sql, contents, only_value, selecting, unexpected};
+use crate::sql::dump::{Row, Sql, contents, only_value, pairs, selecting, unexpected};
 use crate::stores::table::{Contents, blob, text};
 use crate::stores::{ClientError, Dump, Reading, Wire};
 use crate::{Login, exact_json};
@@ -23,6 +23,12 @@ const LARGE_OBJECTS: &str = "SELECT 'pg_largeobject', CASE WHEN bool_and(pg_has_
     FROM pg_largeobject_metadata HAVING count(*) > 0";
 const SEQUENCES: &str = "SELECT oid FROM pg_class WHERE NOT pg_is_in_recovery() AND relpersistence <> 't' \
     AND CASE relkind WHEN 'S' THEN has_sequence_privilege(oid, 'USAGE, UPDATE') END";
+/// An account may insert into an identity column without any right to its sequence.
+const LOCKED_IDS: &str = "SELECT CASE nspname WHEN 'public' THEN '' ELSE nspname || '.' END || c.relname, attname \
+    FROM pg_class s JOIN pg_depend ON classid = 'pg_class'::regclass AND objid = s.oid AND refclassid = classid \
+    JOIN pg_class c ON c.oid = refobjid JOIN pg_namespace n ON n.oid = c.relnamespace \
+    JOIN pg_attribute ON attrelid = c.oid AND attnum = refobjsubid \
+    WHERE CASE s.relkind WHEN 'S' THEN NOT has_sequence_privilege(s.oid, 'USAGE, UPDATE') END";
 /// No query can call a trigger's function, and an immutable one of an extension in C only computes.
 const ROUTINES: &str = "SELECT 1 FROM pg_namespace n WHERE nspname NOT IN ('pg_catalog', 'information_schema') AND ( \
     EXISTS (SELECT 1 FROM pg_class WHERE relnamespace = n.oid AND relkind IN ('v', 'm', 'f')) OR \
@@ -65,6 +71,10 @@ impl Dump for Database {
     fn burn_ids(&mut self, count: u32) -> Reading<'_, ()> {
         let sql = format!("SELECT count(nextval(s.oid)) FROM ({SEQUENCES}) s, generate_series(1, {count})");
         Box::pin(async move { self.ask(&sql).await.map(drop) })
+    }
+
+    fn id_columns(&mut self) -> Reading<'_, Vec<(String, String)>> {
+        Box::pin(async move { self.ask(LOCKED_IDS).await.map(pairs) })
     }
 
     fn has_routines(&mut self) -> Reading<'_, bool> {

@@ -77,6 +77,12 @@ pub(crate) fn only_value(rows: Vec<Row>) -> Option<String> {
     rows.into_iter().flatten().next()?
 }
 
+/// The rows that have two values.
+pub(crate) fn pairs(rows: Vec<Row>) -> Vec<(String, String)> {
+    let rows = rows.into_iter().filter_map(|row| <[_; 2]>::try_from(row).ok());
+    rows.filter_map(|[first, second]| first.zip(second)).collect()
+}
+
 pub(crate) fn unexpected() -> ClientError {
     ClientError::unknown("the server describes its tables in an unknown way")
 }

@@ -18,6 +18,11 @@ pub(crate) trait Dump: Send {
         Box::pin(async { Ok(()) })
     }
 
+    /// The table and the name of each column that the server numbers, unless those ids can surely be burnt.
+    fn id_columns(&mut self) -> Reading<'_, Vec<(String, String)>> {
+        Box::pin(async { Ok(Vec::new()) })
+    }
+
     /// Deletes the keys of a pattern, in a store that has keys.
     fn lose<'a>(&'a mut self, _pattern: &'a str) -> Reading<'a, ()> {
         Box::pin(async { Ok(()) })

@@ -93,6 +93,15 @@ impl Store {
         self.run(|dump| dump.burn_ids(count)).await
     }
 
+    /// The table and the name of each column that the server numbers, unless those ids can surely be burnt.
+    ///
+    /// # Errors
+    /// If the server fails or refuses.
+    #[doc(hidden)]
+    pub async fn id_columns(&mut self) -> Result<Vec<(String, String)>, StoreError> {
+        self.run(|dump| dump.id_columns()).await
+    }
+
     /// Deletes the keys of a pattern, as a cache may at any time. A store without keys loses nothing.
     ///
     /// # Errors

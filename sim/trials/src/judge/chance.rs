@@ -120,9 +120,9 @@ impl Judge<'_> {
     }
 
     fn unless_due_to_other_ids(&mut self, seen: Seen<'_>, damage: Damage) -> Asked<Damage> {
-        if damage.changes.is_empty()
-            || !(self.is_due_to_skipped_ids(seen, &damage)? || self.is_in_another_entry(seen, &damage)?)
-        {
+        if damage.changes.is_empty() || self.is_due_to_the_cookies(seen, &damage)? {
+            return Ok(Damage { changes: Vec::new(), ..damage });
+        } else if !(self.is_due_to_skipped_ids(seen, &damage)? || self.is_in_another_entry(seen, &damage)?) {
             return Ok(damage);
         }
         Ok(self

@@ -14,6 +14,7 @@
 //! | `focus` | the few reads that show a damage, so that its experiments need not send the others |
 //! | `hidden` | other ways to read, for damage that the usual one does not show |
 //! | `replies`, `listings` | whether a request was acknowledged, and the ids that reads take from lists |
+//! | `cookies` | reads that differ only because they have the cookies of the other racing request |
 //! | `acceptances` | two racing requests that both succeed, where only one should |
 //! | `fresh`, `batches` | a second request with values of its own, and a request that is several |
 //! | `retry`, `repair`, `chance` | whether a retry or time repairs the damage, and whether it is only noise |
@@ -29,6 +30,7 @@ mod acceptances;
 mod alarm;
 mod batches;
 mod chance;
+mod cookies;
 mod divergence;
 mod draws;
 mod focus;

@@ -100,13 +100,17 @@ impl<L: Lab> Player<'_, L> {
             let is_own = |it: &(&Request, &Walk)| {
                 it.0.is_second == user.is_second && (!user.is_second || it.0.step == self.step)
             };
-            let (requests, mut walks): (Vec<_>, Vec<_>) = scene
+            let (mut requests, mut walks): (Vec<_>, Vec<_>) = scene
                 .requests
                 .iter()
                 .zip(&walks)
                 .filter(is_own)
                 .map(|(it, walk)| (it.clone(), walk.clone()))
                 .unzip();
+            if scene.keeps_first_cookies {
+                requests.reverse();
+                walks.reverse();
+            }
             walks.extend(walks.is_empty().then(|| before.clone()));
             let (mut own, listed) =
                 (Observation::default(), if user.is_second { Vec::new() } else { scene.listed.clone() });

@@ -201,6 +201,13 @@ impl SimulatedLab<'_> {
                 all.extend(columns.into_iter().map(|column| (file.0, table.clone(), column)));
             }
         }
+        let mut servers = std::mem::take(&mut self.stores.borrow_mut().servers);
+        for server in &mut servers {
+            let columns =
+                self.with_store(server, |store| Box::pin(store.id_columns())).await.unwrap_or_default();
+            all.extend(columns.into_iter().map(|(table, column)| (server.0.machine, table, column)));
+        }
+        self.stores.borrow_mut().servers = servers;
         all
     }
 

@@ -106,7 +106,7 @@ pub(crate) struct Masks {
     /// Each with whether all reference runs have agreed with it.
     totals: BTreeMap<Total, bool>,
     columns: BTreeMap<Location, BTreeMap<String, Mask>>,
-    /// The columns that their store declares as primary or foreign keys.
+    /// The columns that their store declares as ids.
     pub(crate) declared_ids: Rc<BTreeSet<(Table, String)>>,
     /// The id that a new row gets with and without the deletion of another, in each column that has it.
     reused: BTreeMap<Location, BTreeSet<(String, String)>>,

@@ -86,11 +86,13 @@ def raise_by(db, amount, column, table, condition="1"):
 
 
 def fill_cart(db, request):
+    guess = value(db, "SELECT count(*) + 1 FROM cart") if BUG == "guess" else None
     db.execute("BEGIN IMMEDIATE")
     request.cart = request.cart or value(db, "INSERT INTO cart (total) VALUES (0) RETURNING id")
     db.execute("UPDATE cart SET total = total + 500 WHERE id = ?", [request.cart])
     db.execute("UPDATE shop SET stock = stock - 7")
     db.execute("COMMIT")
+    request.cart = guess or request.cart
 
 
 def close_cart(db, cart):
@@ -133,7 +135,7 @@ class Api(BaseHTTPRequestHandler):
 
     def do_GET(self):
         if self.path == "/form":
-            self.reply(200, {"form": len(self.cookie)})
+            self.reply(200, {"form": len(self.cookie), "for": f"for-{self.cookie}"})
             return
         with connect() as db:
             tables = ("shop", "item", "sale", "payment", "favorite", "tally", "cart")

@@ -67,6 +67,11 @@ fn giving_up_on_a_lock_fails_a_race_only_if_a_rival_can_have_that_lock() {
 }
 
 #[test]
+fn a_read_may_show_the_cookie_of_either_request_but_both_may_not_have_the_same() {
+    assert_follows(&["/fill_cart", "/form"], "guess", "`for` in the reply to `GET /form`");
+}
+
+#[test]
 fn a_step_races_with_one_that_needs_its_cookie() {
     assert_follows(&["/fill_cart", "/redeem"], "stale", "`cart.total` at 370");
 }
