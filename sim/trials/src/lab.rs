@@ -204,8 +204,8 @@ pub trait Lab {
     fn files(&self, machine: usize, wanted: impl Fn(&str) -> bool) -> BTreeMap<String, Option<(u64, u64)>>;
     /// The machines of the open stores that have neither routines nor views.
     async fn stores_without_routines(&self) -> BTreeSet<usize>;
-    /// The machine, the table and the column of each id that may not be [advanced](Self::burn_ids): the primary and
-    /// foreign keys of SQLite, and what a server numbers by itself.
+    /// The machine, the table and the column of each id that [`Self::burn_ids`] might not advance: the keys of
+    /// SQLite, each `AUTO_INCREMENT`, and the columns of PostgreSQL whose sequences the account may not use.
     async fn declared_ids(&self) -> BTreeSet<(usize, String, String)>;
     /// Advances the counters of ids in the open stores, as inserts do that are rolled back.
     async fn burn_ids(&self);

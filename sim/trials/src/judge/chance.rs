@@ -239,6 +239,9 @@ impl Judge<'_> {
 
     /// For a warning, which is worth the dear experiments only if a race has changed nothing but values.
     pub(super) fn unless_noise(&mut self, alarm: Alarm, orders: &[Order]) -> Asked<Option<Alarm>> {
+        if self.is_due_to_the_cookies(self.see(&alarm.scene)?, &alarm.damage)? {
+            return Ok(None);
+        }
         let damage = match alarm.scene.is_a_race() && alarm.damage.changes.iter().all(Change::is_in_values) {
             true => self.without_chance(&alarm, orders)?,
             false => self.nearest(self.see(&alarm.scene)?, (orders, Depth::Shown), &is_shown)?,
@@ -326,6 +329,13 @@ impl Judge<'_> {
             Ok(judge.difference(again, seen, Depth::Shown)?.into_iter().filter(is_shown).collect())
         };
         let mut since = shown_since(self)?;
+        if since.iter().any(is_a_third) && self.scene_of(seen).is_a_race() {
+            // A request that is alone does not wait, so what varies then is drawn. Each order may have overwritten it.
+            for request in &self.scene_of(seen).requests {
+                self.vary(std::slice::from_ref(request), Depth::Shown, Variation::OtherRandomness)?;
+            }
+            since = shown_since(self)?;
+        }
         if since.iter().any(is_a_third) && !since.iter().all(is_a_third) {
             // The rest may be noise of a read, on which all runs so far have agreed by chance.
             self.without_noise_of_reads(again, orders, &Damage { changes: since, ..damage.clone() })?;

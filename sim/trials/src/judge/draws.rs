@@ -81,11 +81,16 @@ impl Judge<'_> {
         orders: &[Order],
         damage: Damage,
     ) -> Asked<Damage> {
-        let is_new_for_old = |change: &Change| change.is_only_in(|[got, _]| got == MASK);
+        let is_new_for_old =
+            |change: &Change| change.is_only_in(|[got, old]| got == MASK && !is_empty_value(old));
         let Some(restarted) = restarted.filter(|_| damage.changes.iter().any(is_new_for_old)) else {
             return Ok(damage);
         };
         let (masks, usual) = (self.masks(Depth::Shown)?, self.reference(&damage.order, Depth::Shown)?);
+        // A restart may have lost what a request needs in order to restore the old value.
+        if !have_the_same_statuses([usual, restarted]) || self.lacks_its_effect([usual, restarted])? {
+            return Ok(damage);
+        }
         for change in self.difference(restarted, usual, Depth::Shown)?.into_iter().filter(is_new_for_old) {
             for column in
                 change.columns().into_iter().filter(|column| masks.is_noise(&change.location, column))

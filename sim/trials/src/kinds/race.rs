@@ -153,7 +153,7 @@ pub(super) fn judge(judge: &mut Judge<'_>, scene: &Scene) -> Asked<Vec<Alarm>> {
     } else if has_failed_for_its_hold(judge, &scene.at(judge.memory.depth))? {
         let name = judge.rehearsal().name(scene.requests[0].step);
         judge.memory.omissions.insert(format!(
-            "`{name}` is unchecked before its transactions, since it sets no busy timeout for SQLite"
+            "`{name}` is unchecked before its transactions, since it soon gives up on a lock of SQLite"
         ));
         return Ok(Vec::new());
     }
@@ -188,8 +188,9 @@ pub(super) fn judge(judge: &mut Judge<'_>, scene: &Scene) -> Asked<Vec<Alarm>> {
     Ok(flaw.map(|it| Alarm::new(&scene, it)).into_iter().chain(damage).collect())
 }
 
-/// A request is held at a lock of SQLite by finding it taken, and may give up. That cannot happen for real if requests take
-/// turns on one connection. The rival then waits while the request is held inside a transaction, and does not give up too.
+/// A request is held at a lock of SQLite by finding it taken, and may give up. That counts only if it can happen for real:
+/// the rival gives up in the same way while the request is held inside a transaction. It does not if requests take turns
+/// on one connection. And no rival keeps a read out for as long as a hold does.
 fn has_failed_for_its_hold(judge: &Judge<'_>, race: &Scene) -> Asked<bool> {
     let seen = judge.see(race)?;
     let lock = seen.caught.map(|place| &seen.events[place]).filter(|event| event.act == Act::Lock);
@@ -199,15 +200,15 @@ fn has_failed_for_its_hold(judge: &Judge<'_>, race: &Scene) -> Asked<bool> {
     let alone = Scene { point: race.point.clone(), ..Scene::reference(&race.requests[..1], race.depth) };
     let has_given_up = (lock.at_ns..=seen.released_ns).contains(&held.at_ns)
         || is_an_error(held) && is_an_error(&judge.see(&alone.varied(Variation::Slow))?.answers[0]);
-    if !has_given_up {
-        return Ok(false);
+    if !has_given_up || race.point.as_ref().is_some_and(|point| point.then.is_some()) {
+        return Ok(has_given_up);
     }
     let events = &judge.reference(&race.requests[..1], race.depth)?.get().events;
     let Some(write) = events.iter().position(|event| judge.rehearsal().is_in_a_journal(event)) else {
         return Ok(false);
     };
     let inside = judge.see(&Scene { point: Some(InjectionPoint::at(events, write)), ..race.clone() })?;
-    Ok(lock_gap::has_the_rival_waited(&inside))
+    Ok(lock_gap::has_the_rival_waited(&inside) || inside.answers[1].status != held.status)
 }
 
 /// A proxy may give up before the user does.

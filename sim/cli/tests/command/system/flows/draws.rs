@@ -75,3 +75,27 @@ fn a_counter_that_a_restart_resets_is_not_drawn() {
     assert!(race("/count", "/kind-weight", 2, 2, 1).contains("tickets.weight"));
     assert!(race("/count", "/kind", 2, 2, 0).contains("hidden-damage"));
 }
+
+/// A restart loses the links of a `forgetful` application, so that its restarted runs keep their codes.
+#[test]
+#[cfg(feature = "second-tier")]
+fn a_drawn_code_that_every_order_resets_is_damage() {
+    let visit = "[[flow]]\n\
+                 [[flow.step]]\nmethod = 'POST'\npath = '/book'\nextract.link = '/link'\n\
+                 [[flow.step]]\nmethod = 'POST'\npath = '/code'\n\
+                 [[flow.step]]\nmethod = 'POST'\npath = '/cancel/${link}'\n\
+                 [[flow.step]]\npath = '/door'\n";
+    for (traits, code) in [("", 1), ("default", 1), ("forgetful", 1), ("forgetful default", 1), ("sound", 0)]
+    {
+        let sandbox = Sandbox::new();
+        sandbox.write("door.py", include_str!("door.py"));
+        sandbox.write("visit.toml", visit);
+        let file = format!(
+            "faults.kinds = ['races']\n[[machine]]\nname = 'api'\nready.tcp = 8080\n\
+             command = ['/usr/bin/python3', '-S', '-B', 'door.py', '{traits}']\n\
+             [workload]\nkind = 'flows'\nprotocol = 'http'\nport = 8080\nscenario = 'visit.toml'\n"
+        );
+        let screen = sandbox.test(&file, 8, code);
+        assert_eq!(screen.contains("`door.code`"), code == 1, "{traits}: {screen}");
+    }
+}

@@ -9,7 +9,8 @@ from contextlib import closing, nullcontext
 from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
 
 BUG = sys.argv[1]
-ONE_AT_A_TIME = threading.Lock() if BUG == "impatient in turn" else nullcontext()
+ONE_AT_A_TIME = threading.Lock() if "in turn" in BUG or "refusing" in BUG else nullcontext()
+PATIENCE = 0 if "impatient" in BUG else 0.25 if BUG == "brief" else 20
 SCHEMA = """
 CREATE TABLE IF NOT EXISTS shop AS SELECT 0 size, 0 last_item, 0 has_paid, 0 has_voted, 0 votes, 0 version, 50 stock;
 CREATE TABLE IF NOT EXISTS item (id INTEGER PRIMARY KEY, name);
@@ -123,7 +124,7 @@ ROUTES["give"] = lambda db, request: sell(db, "gift") and None
 
 
 def connect():
-    db = sqlite3.connect("/data/app.db", isolation_level=None, timeout=0 if "impatient" in BUG else 20)
+    db = sqlite3.connect("/data/app.db", isolation_level=None, timeout=PATIENCE)
     db.row_factory = sqlite3.Row
     return closing(db)
 
@@ -143,6 +144,9 @@ class Api(BaseHTTPRequestHandler):
 
     def do_POST(self):
         self.cart = self.cookie
+        if "refusing" in BUG and ONE_AT_A_TIME.locked():
+            self.reply(409, {})
+            return
         with ONE_AT_A_TIME, connect() as db:
             status = ROUTES[self.path.split("/")[1]](db, self) or 200
         self.reply(status, {"cart": self.cart}, f"set-cookie: cart={self.cart}\r\n" * (self.path == "/fill_cart"))

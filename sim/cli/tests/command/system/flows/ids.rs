@@ -62,13 +62,20 @@ fn a_rank_that_equals_an_id_is_no_reference() {
 
 #[test]
 fn giving_up_on_a_lock_fails_a_race_only_if_a_rival_can_have_that_lock() {
-    assert!(race(&["/revise/plain"], "impatient in turn", 0).contains("sets no busy timeout"));
+    for way in ["impatient in turn", "impatient and refusing", "brief"] {
+        assert!(race(&["/revise/plain"], way, 0).contains("soon gives up on a lock"), "{way}");
+    }
     assert!(race(&["/revise/plain"], "impatient", 1).contains("`shop.version` at 2"));
 }
 
 #[test]
 fn a_read_may_show_the_cookie_of_either_request_but_both_may_not_have_the_same() {
     assert_follows(&["/fill_cart", "/form"], "guess", "`for` in the reply to `GET /form`");
+}
+
+#[test]
+fn a_rival_that_is_refused_does_not_take_the_cookie_away() {
+    assert!(!race(&["/fill_cart", "/form"], "refusing", 0).contains("-damage"));
 }
 
 #[test]
