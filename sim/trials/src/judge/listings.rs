@@ -86,6 +86,7 @@ impl<'a> Judge<'a> {
 
     /// Whether the stores hold the data of an order, and all of the `damage` is in reads whose link has led to an old
     /// entry in only one of the two runs. Where ids are drawn, chance decides whether a new entry comes first in a list.
+    /// If both runs list that entry under the same id, something else has moved it.
     pub(super) fn is_in_another_entry(&self, seen: Seen<'_>, damage: &Damage) -> Asked<bool> {
         let (rehearsal, idle) = (self.rehearsal(), self.reference(&[], Depth::Shown)?);
         let is_harmless = |change: &Change| {
@@ -95,9 +96,13 @@ impl<'a> Judge<'a> {
         };
         for (order, changes) in damage.from_each.iter().filter(|_| self.is_all_stored()) {
             let usual = self.reference(order, Depth::Shown)?;
+            let in_both = &seen.state.listed() & &usual.state.listed();
+            let is_in_both = |id: &str| in_both.iter().any(|(.., value)| value.trim_matches('"') == id);
             let leads_elsewhere =
                 |name: &usize| match [seen, usual, idle].map(|run| run.get().links.get(name)) {
-                    [Some(own), Some(usual), Some(old)] => own != usual && [own, usual].contains(&old),
+                    [Some(own), Some(usual), Some(old)] if own != usual => {
+                        own == old && !is_in_both(usual) || usual == old && !is_in_both(own)
+                    }
                     _ => false,
                 };
             let follows = |change: &Change| {
