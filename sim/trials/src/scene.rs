@@ -254,6 +254,7 @@ pub struct Scene {
     pub(crate) repeats_the_visit: bool,
     pub(crate) depth: Depth,
     /// Ids that lists show and no reply has given, each with the number of its value. The reads are sent for those too.
+    /// The value of a link takes the place of the one that its list would give.
     pub(crate) listed: Vec<(usize, String)>,
     /// If this is not empty, no other reads are sent at the end.
     pub(crate) only_reads: Vec<usize>,

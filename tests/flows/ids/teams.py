@@ -1,7 +1,11 @@
-"""Teams in Redis, listed by their points. A bonus may overwrite a fine, which puts another team first."""
+"""Teams in Redis, listed by their points. Two bugs put another team first.
+
+A bonus may overwrite a fine. And a new team may get its points twice, if it is both founded and invited.
+"""
 
 import importlib
 import json
+import secrets
 from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
 
 store = importlib.import_module("redis").Redis("db")
@@ -19,15 +23,21 @@ class Handler(BaseHTTPRequestHandler):
 
     def do_GET(self) -> None:
         if self.path == "/teams":
-            self.answer([{"id": team} for team in sorted(START, key=points, reverse=True)])
+            green = store.get("id-of-green")
+            ids = {team: team for team in START} | ({"green": green.decode()} if green else {})
+            self.answer([{"id": ids[team]} for team in sorted(ids, key=points, reverse=True)])
         else:
-            self.answer({"points": points(self.path.removeprefix("/teams/"))})
+            team = self.path.removeprefix("/teams/")
+            self.answer({"points": points(team if team in START else "green")})
 
     def do_POST(self) -> None:
         if self.path == "/open":
             store.mset({f"points:{team}": number for team, number in START.items()})
         elif self.path == "/fine":
             store.decrby("points:blue", 5)
+        elif self.path in ("/found", "/invite"):
+            if store.setnx(f"done:{self.path}", "yes") and not store.exists("id-of-green"):
+                store.pipeline().setnx("id-of-green", secrets.token_hex(16)).incrby("points:green", 40).execute()
         elif store.setnx("has-a-bonus", "yes"):
             store.set("points:blue", points("blue") + 50)
         self.answer({})

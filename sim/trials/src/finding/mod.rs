@@ -218,6 +218,9 @@ impl Alarm {
             Flaw::Stale(read) => format!("is acknowledged, and `{read}` does not show it yet"),
             Flaw::Gap => format!("has used up a number or a code although it has failed: {tables}"),
             Flaw::BothAccepted => "succeeds twice, although one after the other the second is refused".into(),
+            Flaw::OneEntryForBoth => {
+                "gives both requests the same new entry, although each has made its own".into()
+            }
             Flaw::OfItsWorkers => {
                 format!("leaves values that depend on which worker process serves it: {tables}")
             }
@@ -358,6 +361,7 @@ impl Wording<'_> {
             | Flaw::OnlyIfRepeated
             | Flaw::BestEffort
             | Flaw::BothAccepted
+            | Flaw::OneEntryForBoth
             | Flaw::OfItsWorkers
             | Flaw::ServerError(_)
             | Flaw::Stale(_) => (Some(action), None),

@@ -68,6 +68,8 @@ pub(crate) enum Flaw {
     Volatile,
     /// One after the other, the second would have been refused.
     BothAccepted,
+    /// Both replies of a race show the new entry of one request.
+    OneEntryForBoth,
     /// The worker processes that have served a race do the same damage if its requests come one after the other.
     OfItsWorkers,
     /// The words of the reply, and of the store.

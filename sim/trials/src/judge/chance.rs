@@ -136,7 +136,7 @@ impl Judge<'_> {
         }
         if !damage.changes.is_empty()
             && self.memory.role != Role::Rerun
-            && !self.repeats(scene, &mut damage, orders)?
+            && (!self.repeats(scene, &mut damage, orders)? || self.is_a_rare_draw(scene, &damage, orders)?)
         {
             damage = self.unchecked_in("a difference that did not repeat with other randomness", damage);
             // Another injection point may do the same damage without any luck.
@@ -317,6 +317,14 @@ impl Judge<'_> {
         (damage, left): (&mut Damage, &Damage),
         orders: &[Order],
     ) -> Asked<bool> {
+        // If another step has failed this time, the number is that of another damage.
+        let outcomes = |run: Seen<'_>| {
+            let steps = self.scene_of(run).requests.iter().map(|request| request.step);
+            BTreeSet::from_iter(steps.zip(run.answers.iter().map(|answer| answer.is_success)))
+        };
+        if outcomes(seen) != outcomes(again) {
+            return Ok(false);
+        }
         let is_a_third = |it: &Change| {
             it.is_only_in(|values| values.into_iter().all(has_digit))
                 && [&*damage, left].iter().all(|side| {

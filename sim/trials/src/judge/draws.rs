@@ -3,13 +3,16 @@
 
 use super::chance::have_the_same_statuses;
 use super::references::MaskSource;
-use super::{Asked, Damage, Judge, Seen, is_shown, is_stored, is_within};
+use super::{Asked, Damage, Judge, Seen, is_shown, is_stored, is_within, overlaps};
 use crate::scene::{Depth, Order, Request, Scene, Variation};
 use crate::state::{Change, REPEATED, Row, is_empty_value};
 use seedstorm_protocols::pattern::{MASK, has_digit};
+use seedstorm_protocols::trace::{Act, Event};
 
 /// A number with fewer digits has few values to choose from.
 const CODE_DIGITS: usize = 4;
+/// A value that is drawn once in ten times comes again after so many restarts once in a thousand.
+const RESTARTS_OF_A_SCENE: u64 = 3;
 /// Sums of decimal fractions are not exact.
 const ROUNDING: f64 = 1e-6;
 
@@ -23,6 +26,15 @@ pub(super) fn is_in_small_numbers(change: &Change) -> bool {
 
 fn is_close(one: f64, other: f64) -> bool {
     (one - other).abs() < ROUNDING
+}
+
+/// The shapes of the statements that write and of the locks of SQLite, in their order. A lock may be tried many times.
+fn writes_of(run: Seen<'_>) -> Vec<&str> {
+    let writes =
+        run.get().events.iter().filter(|event| event.act == Act::Lock || !event.statement.writes.is_empty());
+    let mut shapes = Vec::from_iter(writes.map(Event::shape));
+    shapes.dedup();
+    shapes
 }
 
 impl Judge<'_> {
@@ -99,6 +111,31 @@ impl Judge<'_> {
             }
         }
         self.nearest(seen, (orders, Depth::Shown), &is_shown)
+    }
+
+    /// Whether the `damage` is an empty or old value in place of a masked one, and is gone if the scene follows a restart. A
+    /// request may draw such a value so rarely that no reference run has it, and each fork of the scene draws it again.
+    pub(super) fn is_a_rare_draw(&self, scene: &Scene, damage: &Damage, orders: &[Order]) -> Asked<bool> {
+        let seen = self.see(scene)?;
+        let may_be_drawn =
+            |change: &Change| change.is_only_in(|[got, wanted]| wanted.contains(MASK) && !got.contains(MASK));
+        // Requests that are not held meet in another way each time. If they store all, other scenes hold them.
+        let is_repeatable = scene.point.is_some() || self.is_all_stored();
+        if seen.has_a_start || !is_repeatable || !damage.changes.iter().all(may_be_drawn) {
+            return Ok(false);
+        }
+        let is_the_same = |change: &Change| damage.changes.iter().any(|own| overlaps(own, change));
+        for salt in 1..=RESTARTS_OF_A_SCENE {
+            let again = self.see(&scene.varied(Variation::RestartedBefore(salt)))?;
+            // A restart may have lost what the requests need, or have moved the injection point.
+            if have_the_same_statuses([seen, again])
+                && writes_of(seen) == writes_of(again)
+                && self.nearest(again, (orders, Depth::Shown), &is_the_same)?.changes.is_empty()
+            {
+                return Ok(true);
+            }
+        }
+        Ok(false)
     }
 
     /// Whether the small numbers that the reads show are totals, or can only count rows, since no stored value differs.

@@ -36,8 +36,9 @@ pub const LENIENCIES: [Leniency; 14] = [
     Leniency {
         name: "both accepted",
         warning: "both-accepted",
-        reason: "Two racing requests succeed where a serial order refuses one, but they leave the right state.",
-        applies: |flaw| *flaw == Flaw::BothAccepted,
+        reason: "Two racing requests leave the right state, but both succeed where one should be \
+                 refused, or both get the same new entry.",
+        applies: |flaw| matches!(flaw, Flaw::BothAccepted | Flaw::OneEntryForBoth),
     },
     Leniency {
         name: "other worker",

@@ -4,6 +4,7 @@
 use super::{Asked, Damage, Judge, Seen, is_stored};
 use crate::scene::{Depth, Request, Scene};
 use crate::state::{Change, Location, SkippedIds, split_number};
+use seedstorm_protocols::pattern::has_digit;
 use std::collections::BTreeSet;
 
 /// For one value of one request.
@@ -88,12 +89,7 @@ impl<'a> Judge<'a> {
     /// entry in only one of the two runs. Where ids are drawn, chance decides whether a new entry comes first in a list.
     /// If both runs list that entry under the same id, something else has moved it.
     pub(super) fn is_in_another_entry(&self, seen: Seen<'_>, damage: &Damage) -> Asked<bool> {
-        let (rehearsal, idle) = (self.rehearsal(), self.reference(&[], Depth::Shown)?);
-        let is_harmless = |change: &Change| {
-            let is_ahead = |values: [&str; 2]| matches!(values.map(split_number), [Some(("", got)), Some(("", wanted))] if got > wanted);
-            self.setting.is_incidental(&change.location)
-                || self.setting.is_in_keys(change) && change.is_only_in(is_ahead)
-        };
+        let idle = self.reference(&[], Depth::Shown)?;
         for (order, changes) in damage.from_each.iter().filter(|_| self.is_all_stored()) {
             let usual = self.reference(order, Depth::Shown)?;
             let in_both = &seen.state.listed() & &usual.state.listed();
@@ -105,22 +101,70 @@ impl<'a> Judge<'a> {
                     }
                     _ => false,
                 };
-            let follows = |change: &Change| {
-                rehearsal
-                    .read_of(change)
-                    .is_some_and(|read| rehearsal.profiles[read].needs.iter().any(leads_elsewhere))
-            };
-            if changes.iter().all(follows)
-                && self
-                    .difference(seen, usual, Depth::Shown)?
-                    .iter()
-                    .filter(|it| is_stored(it))
-                    .all(is_harmless)
+            let links = Vec::from_iter(seen.links.keys().copied().filter(leads_elsewhere));
+            if changes.iter().all(|change| self.follows_one_of(&links, change))
+                && self.differ_only_in_counters([seen, usual], &links)?
             {
                 return Ok(true);
             }
         }
         Ok(false)
+    }
+
+    fn follows_one_of(&self, links: &[usize], change: &Change) -> bool {
+        let rehearsal = self.rehearsal();
+        let needs_one = |read: usize| rehearsal.profiles[read].needs.iter().any(|name| links.contains(name));
+        rehearsal.read_of(change).is_some_and(needs_one)
+    }
+
+    /// Whether the stores of two runs differ at most in numbers of Redis that are too high, and that the new entry behind
+    /// the `links` does not show. An id that a request has used up leaves such a number.
+    fn differ_only_in_counters(&self, runs @ [got, wanted]: [Seen<'_>; 2], links: &[usize]) -> Asked<bool> {
+        let is_ahead = |values: [&str; 2]| match values.map(split_number) {
+            [Some(("", own)), Some(("", usual))] => own > usual,
+            _ => false,
+        };
+        let mut stored = self.difference(got, wanted, Depth::Shown)?;
+        stored.retain(|change| is_stored(change) && !self.setting.is_incidental(&change.location));
+        if !stored.iter().all(|change| self.setting.is_in_keys(change) && change.is_only_in(is_ahead)) {
+            return Ok(false);
+        }
+        for name in links.iter().filter(|_| !stored.is_empty()) {
+            if self.is_the_new_entry_damaged(runs, *name)? {
+                return Ok(false);
+            }
+        }
+        Ok(true)
+    }
+
+    /// Whether the reads show other numbers even if the link `name` leads to the new entry in both runs.
+    fn is_the_new_entry_damaged(&self, runs: [Seen<'_>; 2], name: usize) -> Asked<bool> {
+        let idle = self.reference(&[], Depth::Shown)?;
+        let with_the_old = usize::from(runs[0].links.get(&name) != idle.links.get(&name));
+        let (run, other) = (runs[with_the_old], runs[1 - with_the_old]);
+        let mut columns = other.state.listed();
+        columns.retain(|(.., value)| value.trim_matches('"') == other.links[&name]);
+        let mut new_ids = &run.state.listed() - &idle.state.listed();
+        new_ids.retain(|(place, column, _)| columns.iter().any(|own| (&own.0, &own.1) == (place, column)));
+        let new_ids = BTreeSet::from_iter(new_ids.iter().map(|(.., id)| id.trim_matches('"').to_owned()));
+        if !(1..=MOST_IDS).contains(&new_ids.len()) {
+            return Ok(false);
+        }
+        let is_damage = |change: &Change| {
+            self.follows_one_of(&[name], change)
+                && change.is_only_in(|values| values.into_iter().all(has_digit))
+        };
+        for id in new_ids {
+            let (mut scene, mut alike) = (self.scene_of(run).clone(), runs);
+            scene.listed.push((name, id.clone()));
+            alike[with_the_old] = self.see(&scene)?;
+            if alike[with_the_old].links.get(&name) != Some(&id)
+                || !self.difference(alike[0], alike[1], Depth::Shown)?.iter().any(is_damage)
+            {
+                return Ok(false);
+            }
+        }
+        Ok(true)
     }
 
     /// What these requests change even when they are repeated in vain, that is without another row where ids were

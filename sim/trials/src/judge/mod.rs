@@ -385,12 +385,7 @@ impl<'a> Judge<'a> {
         let is_unseen = shown.changes.is_empty();
         let nearest = std::slice::from_ref(&shown.order);
         // Only work that goes on after a reply can have brought the stores into line with another order since then.
-        let rehearsal = self.rehearsal();
-        let works_late = scene
-            .requests
-            .iter()
-            .any(|request| rehearsal.works_late(request.step) || rehearsal.has_jobs(request.step));
-        let candidates = if is_unseen && !works_late { nearest } else { &orders };
+        let candidates = if is_unseen && !self.works_late(&scene) { nearest } else { &orders };
         let mut stored = self.nearest(seen, (candidates, Depth::Shown), &was_stored)?;
         if is_unseen && !stored.changes.is_empty() {
             stored = self.nearest(seen, (nearest, Depth::Shown), &was_stored)?;
@@ -399,19 +394,29 @@ impl<'a> Judge<'a> {
         let may_block = scene.requests.len() == 1 && !in_doubt.is_empty() && is_undone;
         if is_unseen && !may_block {
             return alarm(Flaw::OnlyStored, stored);
-        } else if !in_doubt.is_empty() {
-            return self.try_a_retry(&scene, in_doubt, &orders, [shown, stored]);
+        }
+        let confirmed = if !in_doubt.is_empty() {
+            self.try_a_retry(&scene, in_doubt, &orders, [shown, stored])?
         } else if self.has_lost_only_a_call(&scene, &seen) && shown.changes.iter().all(Change::is_in_values) {
             return alarm(Flaw::BestEffort, shown);
-        }
-        let flaw = if is_undone { Flaw::Lost } else { Flaw::Lasting };
-        let confirmed = self.confirm(Alarm { scene: scene.clone(), flaw, damage: shown }, &orders)?;
+        } else {
+            let flaw = if is_undone { Flaw::Lost } else { Flaw::Lasting };
+            self.confirm(Alarm { scene: scene.clone(), flaw, damage: shown }, &orders)?
+        };
         if confirmed.is_some() || !scene.is_a_race() {
             return Ok(confirmed);
         }
         // What the reads show has turned out to be noise, as that of a cache may. The stored rows are still wrong.
         let stored = self.nearest(seen, (&orders, Depth::Shown), &was_stored)?;
         if stored.changes.is_empty() { Ok(None) } else { alarm(Flaw::OnlyStored, stored) }
+    }
+
+    fn works_late(&self, scene: &Scene) -> bool {
+        let rehearsal = self.rehearsal();
+        scene
+            .requests
+            .iter()
+            .any(|request| rehearsal.works_late(request.step) || rehearsal.has_jobs(request.step))
     }
 
     /// Whether new rows have only got each other's ids in the `first` damage. They are then listed in another order, which

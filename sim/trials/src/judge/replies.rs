@@ -102,7 +102,7 @@ impl Judge<'_> {
     }
 
     /// What a request changes, alone or after another: in the stores, or else in the reads.
-    pub(super) fn effect_of(&self, first: Option<&Request>, request: &Request) -> Asked<Vec<Change>> {
+    pub(crate) fn effect_of(&self, first: Option<&Request>, request: &Request) -> Asked<Vec<Change>> {
         let (depth, order) = (self.memory.depth, Vec::from_iter(first.into_iter().chain([request]).cloned()));
         let after = self.reference(&order, depth)?;
         let changes = match first {

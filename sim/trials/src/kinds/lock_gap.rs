@@ -71,29 +71,38 @@ fn handover_for(judge: &Judge<'_>, race: &Scene, seen: &Observation) -> Asked<Op
 }
 
 /// The reads of data that the first request makes before it comes to `write`, in their order.
-fn reads_before(
+pub(super) fn reads_before(
     judge: &Judge<'_>,
     race: &Scene,
     write: &InjectionPoint,
     seen: &Observation,
 ) -> Asked<Vec<InjectionPoint>> {
-    let rehearsal = judge.rehearsal();
-    // Reads of files are heard only while a trap waits for one. No read has this shape, so nothing is held.
-    let no_read = InjectionPoint { shape: FILE_READ.to_owned(), nth: 1, then: None };
-    let has_files = !rehearsal.stores.sqlite.is_empty()
-        || seen.events.iter().any(|event| rehearsal.is_in_a_data_file(event));
-    let events = match has_files {
-        true => &judge.see(&Scene { point: Some(no_read), ..race.clone() })?.get().events,
-        false => &seen.events,
-    };
+    let (rehearsal, events) = (judge.rehearsal(), &with_reads_of_files(judge, race, seen)?.events);
     let end = (0..events.len()).find(|place| write.is_last_of(&events[..=*place])).unwrap_or(0);
     let reads = (0..end).filter(|place| rehearsal.reads_data(&events[*place], events));
     Ok(reads.map(|place| InjectionPoint::at(events, place)).collect())
 }
 
+/// A run of the `race` whose events have the reads of files. One that was `seen` will do if no file has any data.
+pub(super) fn with_reads_of_files<'o>(
+    judge: &Judge<'o>,
+    race: &Scene,
+    seen: &'o Observation,
+) -> Asked<&'o Observation> {
+    let rehearsal = judge.rehearsal();
+    if rehearsal.stores.sqlite.is_empty()
+        && !seen.events.iter().any(|event| rehearsal.is_in_a_data_file(event))
+    {
+        return Ok(seen);
+    }
+    // Reads of files are heard only while a trap waits for one. No read has this shape, so nothing is held.
+    let no_read = InjectionPoint { shape: FILE_READ.to_owned(), nth: 1, then: None };
+    Ok(judge.see(&Scene { point: Some(no_read), ..race.clone() })?.get())
+}
+
 impl Rehearsal {
     /// A file counts only if one of the `events` changes it.
-    fn reads_data(&self, event: &Event, events: &[Event]) -> bool {
+    pub(super) fn reads_data(&self, event: &Event, events: &[Event]) -> bool {
         if event.is_a_file_read() {
             let changes_it = |other: &Event| other.peer == event.peer && self.is_in_a_data_file(other);
             self.sqlite_of(event).is_some() || events.iter().any(changes_it)

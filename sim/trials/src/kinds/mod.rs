@@ -5,6 +5,7 @@
 mod lock_gap;
 mod points;
 mod prediction;
+mod read_back;
 mod tail;
 
 mod again;

@@ -1,6 +1,6 @@
 //! A step is held at a statement while it runs a second time, or while another step does.
 
-use super::{Kind, PlannedScene, Turn, USUAL, lock_gap};
+use super::{Kind, PlannedScene, Turn, USUAL, lock_gap, read_back};
 use crate::judge::{Alarm, Asked, Flaw, Judge, allowed};
 use crate::observation::{Answer, Observation};
 use crate::scene::{Depth, Fault, InjectionPoint, Meeting, Request, Scene, SceneKind, Variation};
@@ -120,9 +120,12 @@ pub(super) fn between(
     let turned = (pair[0].step != pair[1].step).then(|| pair.iter().rev().cloned().collect());
     let mut all = Vec::new();
     for requests in [pair.to_vec()].into_iter().chain(turned) {
-        all.extend(judge.aimed(spec, (requests, Fault::Hold), |it| {
+        all.extend(judge.aimed(spec, (requests.clone(), Fault::Hold), |it| {
             it.follows_a_check || it.reads_back || it.begins || it.commits
         })?);
+        let is_new = |last: &PlannedScene| all.iter().all(|other: &PlannedScene| other.scene != last.scene);
+        let last = read_back::scene(judge, &requests)?.filter(is_new);
+        all.extend(last);
     }
     let is_likely = all.is_empty() || !judge.rehearsal().is_heard(pair[0].step);
     let scene = Scene::new(pair.into(), Fault::Hold, None);
@@ -152,9 +155,13 @@ pub(super) fn judge(judge: &mut Judge<'_>, scene: &Scene) -> Asked<Vec<Alarm>> {
         return Ok(Vec::new());
     } else if has_failed_for_its_hold(judge, &scene.at(judge.memory.depth))? {
         let name = judge.rehearsal().name(scene.requests[0].step);
-        judge.memory.omissions.insert(format!(
-            "`{name}` is unchecked before its transactions, since it soon gives up on a lock of SQLite"
-        ));
+        let is_at_a_read = scene.point.as_ref().is_some_and(|point| point.then.is_some());
+        // The threads of a process share their locks, so a read may get in beside the rival.
+        let place = match is_at_a_read && judge.see(&scene.at(judge.memory.depth))?.answers[0].is_success {
+            true => "at a read of SQLite after its commit, where it could not be held",
+            false => "before its transactions, since it soon gives up on a lock of SQLite",
+        };
+        judge.memory.omissions.insert(format!("`{name}` is unchecked {place}"));
         return Ok(Vec::new());
     }
     let (mut damage, scene) = (judge.judge(scene)?, scene.at(judge.memory.depth));
@@ -176,21 +183,28 @@ pub(super) fn judge(judge: &mut Judge<'_>, scene: &Scene) -> Asked<Vec<Alarm>> {
     }
     let is_sound = damage.is_none() && judge.memory.divergence.is_none();
     let flaw = match server_error(judge, &scene, &seen)? {
-        None if is_sound && judge.are_both_accepted(&scene, &seen)? => {
-            // The page after a redirect may say otherwise.
-            if scene.depth == Depth::Bare {
-                judge.ask_for_a_closer_look(&scene);
-            }
-            (scene.depth > Depth::Bare).then_some(Flaw::BothAccepted)
-        }
+        None if is_sound => flaw_of_the_replies(judge, &scene, &seen)?,
         error => error.map(Flaw::ServerError),
     };
     Ok(flaw.map(|it| Alarm::new(&scene, it)).into_iter().chain(damage).collect())
 }
 
-/// A request is held at a lock of SQLite by finding it taken, and may give up. That counts only if it can happen for real:
-/// the rival gives up in the same way while the request is held inside a transaction. It does not if requests take turns
-/// on one connection. And no rival keeps a read out for as long as a hold does.
+/// For a race that has left the right state.
+fn flaw_of_the_replies(judge: &mut Judge<'_>, race: &Scene, seen: &Observation) -> Asked<Option<Flaw>> {
+    let flaw = match judge.are_both_accepted(race, seen)? {
+        true => Some(Flaw::BothAccepted),
+        false => read_back::have_one_entry(judge, race, seen)?.then_some(Flaw::OneEntryForBoth),
+    };
+    // The page after a redirect may say otherwise.
+    if flaw.is_some() && race.depth == Depth::Bare {
+        judge.ask_for_a_closer_look(race);
+        return Ok(None);
+    }
+    Ok(flaw)
+}
+
+/// A request is held at a lock of SQLite by finding it taken, and may give up. That counts only if it can happen for real,
+/// and no rival keeps a read out for as long as a hold does.
 fn has_failed_for_its_hold(judge: &Judge<'_>, race: &Scene) -> Asked<bool> {
     let seen = judge.see(race)?;
     let lock = seen.caught.map(|place| &seen.events[place]).filter(|event| event.act == Act::Lock);
@@ -203,12 +217,27 @@ fn has_failed_for_its_hold(judge: &Judge<'_>, race: &Scene) -> Asked<bool> {
     if !has_given_up || race.point.as_ref().is_some_and(|point| point.then.is_some()) {
         return Ok(has_given_up);
     }
+    Ok(!can_find_the_lock_taken(judge, race, &seen)?)
+}
+
+/// Whether the rival gives up while the request is held inside its first transaction, and not while it is held just before
+/// that. Otherwise the application has them take turns, by one connection or by a guard that refuses the rival.
+fn can_find_the_lock_taken(judge: &Judge<'_>, race: &Scene, seen: &Observation) -> Asked<bool> {
     let events = &judge.reference(&race.requests[..1], race.depth)?.get().events;
     let Some(write) = events.iter().position(|event| judge.rehearsal().is_in_a_journal(event)) else {
-        return Ok(false);
+        return Ok(true);
     };
-    let inside = judge.see(&Scene { point: Some(InjectionPoint::at(events, write)), ..race.clone() })?;
-    Ok(lock_gap::has_the_rival_waited(&inside) || inside.answers[1].status != held.status)
+    let write = InjectionPoint::at(events, write);
+    let held_at = |point: &InjectionPoint| judge.see(&Scene { point: Some(point.clone()), ..race.clone() });
+    let inside = held_at(&write)?;
+    // A request may hide that it has given up. Only then can a success of the rival mean the same.
+    if lock_gap::has_the_rival_waited(&inside) || inside.answers[1].is_success && !seen.answers[0].is_success
+    {
+        return Ok(false);
+    }
+    let Some(last_read) = lock_gap::reads_before(judge, race, &write, seen)?.pop() else { return Ok(true) };
+    let before = held_at(&last_read)?;
+    Ok(lock_gap::has_the_rival_waited(&before) || before.answers[1].is_success)
 }
 
 /// A proxy may give up before the user does.

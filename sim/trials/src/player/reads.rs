@@ -145,12 +145,7 @@ impl<L: Lab> Player<'_, L> {
         {
             self.lab.send(&self.request(self.step + 1), &mut walks[0].clone()).await;
         }
-        for (name, id) in &scene.listed {
-            let (mut walk, giver) =
-                (walks[0].clone(), scene.requests.iter().find(|it| steps[it.step].gives.contains(name)));
-            giver.inspect(|it| walk.set(&steps[it.step], *name, id.clone()));
-            walks.push(walk);
-        }
+        walks.extend(self.with_listed_ids(scene, &walks[0]));
         let is_shaken = has_restarted || matches!(scene.fault(), Some(Fault::Outage | Fault::LostReply));
         let patience = if is_shaken { self.lab.recovery() } else { Duration::ZERO };
         let given = Vec::from_iter(scene.requests.iter().flat_map(|it| &steps[it.step].gives).copied());
@@ -182,7 +177,7 @@ impl<L: Lab> Player<'_, L> {
         let linked = self.lacking_a_value(&plain, &walks);
         self.read_each(&plain, &mut walks, &reading, seen).await;
         for walk in &mut walks {
-            self.follow_links(&[&reads[..], &last].concat(), walk).await;
+            self.follow_links(scene, &[&reads[..], &last].concat(), walk).await;
         }
         self.read_each(&linked, &mut walks, &reading, seen).await;
         let again =
@@ -194,6 +189,18 @@ impl<L: Lab> Player<'_, L> {
         }
         let rest = [self.lacking_a_value(&linked, &walks), writing].concat();
         self.read_the_rest([rest, last], &mut walks, reading, seen).await;
+    }
+
+    /// A copy of the `walk` for each listed id that a request of the scene might have given.
+    fn with_listed_ids(&self, scene: &Scene, walk: &Walk) -> Vec<Walk> {
+        let steps = self.lab.steps();
+        let with_id = |(name, id): &(usize, String)| {
+            let giver = scene.requests.iter().find(|request| steps[request.step].gives.contains(name))?;
+            let mut walk = walk.clone();
+            walk.set(&steps[giver.step], *name, id.clone());
+            Some(walk)
+        };
+        scene.listed.iter().filter_map(with_id).collect()
     }
 
     /// Whether no other read would show that the user has to log in again.
@@ -288,7 +295,7 @@ impl<L: Lab> Player<'_, L> {
     }
 
     /// Gets the values that `reads` have from other reads, such as an id from a list, or the cursor of the next page.
-    async fn follow_links(&self, reads: &[usize], walk: &mut Walk) {
+    async fn follow_links(&self, scene: &Scene, reads: &[usize], walk: &mut Walk) {
         let steps = self.lab.steps();
         for source in self.sources(reads, walk, &|giver| self.rehearsal.can_be_reread(giver)) {
             // A read may log the user out, so its cookies are not kept.
@@ -296,7 +303,8 @@ impl<L: Lab> Player<'_, L> {
                 ask(self.lab, &Request { is_unhurried: true, ..self.request(source) }, &mut walk.clone())
                     .await;
             for (name, value) in answer.given {
-                walk.set(&steps[source], name, value);
+                let listed = scene.listed.iter().find(|(own, _)| *own == name);
+                walk.set(&steps[source], name, listed.map_or(value, |(_, id)| id.clone()));
             }
         }
     }

@@ -18,6 +18,7 @@ CREATE TABLE IF NOT EXISTS sale (id INTEGER PRIMARY KEY, token, kind);
 CREATE TABLE IF NOT EXISTS payment (id INTEGER PRIMARY KEY, sale REFERENCES sale, rank);
 CREATE TABLE IF NOT EXISTS favorite (id INTEGER PRIMARY KEY, name UNIQUE);
 CREATE TABLE IF NOT EXISTS tally (choice PRIMARY KEY, votes);
+CREATE TABLE IF NOT EXISTS reservation (name);
 CREATE TABLE IF NOT EXISTS cart (id INTEGER PRIMARY KEY, total, is_closed DEFAULT 0);
 """
 
@@ -144,11 +145,19 @@ class Api(BaseHTTPRequestHandler):
 
     def do_POST(self):
         self.cart = self.cookie
+        if "leaky" in BUG:
+            with connect() as db:
+                db.execute("INSERT INTO reservation VALUES ('lamp')")
         if "refusing" in BUG and ONE_AT_A_TIME.locked():
             self.reply(409, {})
             return
-        with ONE_AT_A_TIME, connect() as db:
-            status = ROUTES[self.path.split("/")[1]](db, self) or 200
+        try:
+            with ONE_AT_A_TIME, connect() as db:
+                status = ROUTES[self.path.split("/")[1]](db, self) or 200
+        except sqlite3.OperationalError:
+            if "polite" not in BUG:
+                raise
+            status = 409
         self.reply(status, {"cart": self.cart}, f"set-cookie: cart={self.cart}\r\n" * (self.path == "/fill_cart"))
 
     def reply(self, status, content, headers=""):

@@ -62,10 +62,12 @@ fn a_rank_that_equals_an_id_is_no_reference() {
 
 #[test]
 fn giving_up_on_a_lock_fails_a_race_only_if_a_rival_can_have_that_lock() {
-    for way in ["impatient in turn", "impatient and refusing", "brief"] {
+    for way in ["impatient in turn", "impatient and refusing", "impatient, polite and refusing", "brief"] {
         assert!(race(&["/revise/plain"], way, 0).contains("soon gives up on a lock"), "{way}");
     }
-    assert!(race(&["/revise/plain"], "impatient", 1).contains("`shop.version` at 2"));
+    for way in ["impatient", "impatient and polite"] {
+        assert!(race(&["/revise/plain"], way, 1).contains("`shop.version` at 2"), "{way}");
+    }
 }
 
 #[test]
@@ -74,8 +76,9 @@ fn a_read_may_show_the_cookie_of_either_request_but_both_may_not_have_the_same()
 }
 
 #[test]
-fn a_rival_that_is_refused_does_not_take_the_cookie_away() {
+fn a_rival_that_is_refused_does_not_take_the_cookie_away_and_may_leave_no_rows() {
     assert!(!race(&["/fill_cart", "/form"], "refusing", 0).contains("-damage"));
+    assert!(race(&["/fill_cart", "/form"], "refusing and leaky", 0).contains("hidden-damage"));
 }
 
 #[test]

@@ -22,6 +22,8 @@ mod overlap;
 #[cfg(feature = "second-tier")]
 mod real;
 mod record;
+#[cfg(feature = "second-tier")]
+mod rivals;
 mod service;
 #[cfg(feature = "second-tier")]
 mod sockets;

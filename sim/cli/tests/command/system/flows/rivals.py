@@ -1,0 +1,100 @@
+"""Requests whose damage looks like something harmless, or the reverse. The argument names a bug, or a way to have none."""
+
+import json
+import os
+import secrets
+import sqlite3
+import sys
+import threading
+from contextlib import closing
+from http.server import BaseHTTPRequestHandler, HTTPServer, ThreadingHTTPServer
+from socketserver import ForkingMixIn
+
+WAY = sys.argv[1]
+SCHEMA = """
+PRAGMA journal_mode = WAL;
+CREATE TABLE IF NOT EXISTS shop AS SELECT 50 stock, '' motto;
+CREATE TABLE IF NOT EXISTS sale (id INTEGER PRIMARY KEY, item);
+CREATE TABLE IF NOT EXISTS ticket (day UNIQUE, coupon);
+"""
+double_click = threading.Lock()
+# As a generator in memory may: the first process draws a blank for its second request, in each of its forks.
+blanks = [] if os.path.exists("/data/app.db") else [False, True]
+
+
+def connect():
+    db = sqlite3.connect("/data/app.db", isolation_level=None, timeout=0 if "impatient" in WAY else 20)
+    db.row_factory = sqlite3.Row
+    return closing(db)
+
+
+def rows(db, statement, *values):
+    return [dict(row) for row in db.execute(statement, values)]
+
+
+def buy(db, text):
+    """Without a transaction, so a busy database may leave the sale and the stock apart."""
+    if not double_click.acquire(blocking=False):
+        return None
+    try:
+        db.execute("INSERT INTO sale (item) VALUES ('lamp')")
+        return rows(db, "UPDATE shop SET stock = stock - 1")
+    finally:
+        double_click.release()
+
+
+def spin(db, text):
+    coupon = None if blanks and blanks.pop(0) else secrets.token_hex(16)
+    db.execute("INSERT OR IGNORE INTO ticket VALUES ('monday', ?)", [coupon if WAY == "chance" else None])
+    if WAY == "lost":
+        # The bug: it gives the coupon only if nobody has sold anything in between.
+        db.execute("INSERT INTO sale (item) VALUES ('spin')")
+        db.execute("UPDATE ticket SET coupon = ? WHERE (SELECT count(*) FROM sale) = 1", [secrets.token_hex(16)])
+    return []
+
+
+def sell(db, text):
+    sale = db.execute("INSERT INTO sale (item) VALUES (?)", [text]).lastrowid
+    if WAY == "count":
+        return rows(db, "SELECT count(*) sales FROM sale")[0]
+    return rows(db, "SELECT * FROM sale WHERE id = ? OR ? ORDER BY id DESC", sale, WAY == "latest")[0]
+
+
+def rename(db, text):
+    db.execute("UPDATE shop SET motto = ?", [text])
+    return rows(db, "SELECT motto FROM shop")[0]
+
+
+ROUTES = {it.__name__: it for it in (buy, spin, sell, rename)}
+ROUTES["restock"] = lambda db, text: rows(db, "UPDATE shop SET stock = stock + 10")
+
+
+class Api(BaseHTTPRequestHandler):
+    def do_GET(self):
+        with connect() as db:
+            self.reply(200, {name: rows(db, f"SELECT * FROM {name}") for name in ("shop", "sale", "ticket")})
+
+    def do_POST(self):
+        route, _, text = self.path[1:].partition("/")
+        try:
+            with connect() as db:
+                content = ROUTES[route](db, text)
+            self.reply(409 if content is None else 200, content or {})
+        except sqlite3.OperationalError:
+            self.reply(500 if route == "restock" and "unlike" in WAY else 503, {})
+
+    def reply(self, status, content):
+        body = json.dumps(content)
+        self.wfile.write(f"HTTP/1.0 {status} X\r\ncontent-length: {len(body)}\r\n\r\n{body}".encode())
+
+
+class ForkingServer(ForkingMixIn, HTTPServer):
+    pass
+
+
+# It stays open beside threads, so that the log is not removed after each request. It must not cross a fork.
+with connect() as first:
+    first.executescript(SCHEMA)
+    if WAY not in ("latest", "own", "count"):
+        ThreadingHTTPServer(("0.0.0.0", 8080), Api).serve_forever()
+ForkingServer(("0.0.0.0", 8080), Api).serve_forever()

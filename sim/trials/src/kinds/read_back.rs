@@ -1,0 +1,82 @@
+//! A request may commit a new row, and then read "the latest" for its reply. If a rival comes in between, both users get
+//! the rival's entry. The stores are right, so only the two replies show it.
+
+use super::{PlannedScene, lock_gap};
+use crate::judge::{Asked, Judge, allowed};
+use crate::observation::{Answer, Observation};
+use crate::scene::{Fault, InjectionPoint, Request, Scene};
+use seedstorm_protocols::trace::{Act, Event};
+
+/// Whether a reply has something of its own that the `other` lacks: a value for later steps, or a text of its request.
+fn has_its_own(answer: &Answer, other: &Answer) -> bool {
+    let was_sent = |value: &str| {
+        let text = value.strip_prefix('"').and_then(|rest| rest.strip_suffix('"'));
+        text.is_some_and(|text| !text.is_empty() && answer.sent.concat().contains(text))
+    };
+    answer.given.iter().any(|(_, value)| other.given.iter().all(|(_, own)| own != value))
+        || answer.cells.difference(&other.cells).any(|(_, value)| was_sent(value))
+}
+
+/// Whether each request of an order adds a row, and gets a reply of its own. After two edits of one row, both users may
+/// rightly see the last.
+fn makes_two_entries(judge: &Judge<'_>, order: &[Request]) -> Asked<bool> {
+    let [first, second] = order else { return Ok(false) };
+    let answers = &judge.reference(order, judge.memory.depth)?.get().answers;
+    let adds_a_row = |before, request| -> Asked<bool> {
+        Ok(judge.effect_of(before, request)?.iter().any(|change| change.wanted.is_none()))
+    };
+    Ok(answers.iter().all(|answer| answer.is_success)
+        && has_its_own(&answers[0], &answers[1])
+        && has_its_own(&answers[1], &answers[0])
+        && adds_a_row(None, first)?
+        && adds_a_row(Some(first), second)?)
+}
+
+/// The race whose first request is held at the first read after its last commit.
+pub(super) fn scene(judge: &Judge<'_>, requests: &[Request]) -> Asked<Option<PlannedScene>> {
+    if !makes_two_entries(judge, requests)? {
+        return Ok(None);
+    }
+    let (rehearsal, alone) = (judge.rehearsal(), judge.reference(&requests[..1], judge.memory.depth)?);
+    let race = Scene::new(requests.to_vec(), Fault::Hold, None);
+    let run = lock_gap::with_reads_of_files(judge, &race.at(judge.memory.depth), alone.get())?;
+    let events = &run.events[..run.events.partition_point(|event| event.at_ns < run.answers[0].at_ns)];
+    // A connection of SQLite that is closed may still sync its log and remove it.
+    let commits = |event: &Event| {
+        event.statement.commits || event.act == Act::Write && rehearsal.is_in_a_journal(event)
+    };
+    let Some(commit) = events.iter().rposition(commits) else { return Ok(None) };
+    let Some(read) = (commit + 1..events.len()).find(|place| rehearsal.reads_data(&events[*place], events))
+    else {
+        return Ok(None);
+    };
+    // A read of a file is known by the write before it, since only some runs hear reads.
+    let point = match events[read].is_a_file_read() {
+        true => InjectionPoint {
+            then: Some(events[read].shape().to_owned()),
+            ..InjectionPoint::at(events, commit)
+        },
+        false => InjectionPoint::at(events, read),
+    };
+    let at = format!("{}: {}", rehearsal.name(requests[0].step), point.words());
+    Ok(Some(PlannedScene { at, scene: Scene { point: Some(point), ..race }, is_likely: false }))
+}
+
+/// Whether both requests of a race have got the same reply, although each serial order gives them an entry each.
+pub(super) fn have_one_entry(judge: &Judge<'_>, race: &Scene, seen: &Observation) -> Asked<bool> {
+    let [one, other] = &seen.answers[..] else { return Ok(false) };
+    let are_the_same = one.is_success
+        && other.is_success
+        && one.cells == other.cells
+        && !has_its_own(one, other)
+        && !has_its_own(other, one);
+    if !are_the_same {
+        return Ok(false);
+    }
+    for order in allowed(race, &[]) {
+        if !makes_two_entries(judge, &order)? {
+            return Ok(false);
+        }
+    }
+    Ok(true)
+}
