@@ -87,15 +87,7 @@ fn a_drawn_code_that_every_order_resets_is_damage() {
                  [[flow.step]]\npath = '/door'\n";
     for (traits, code) in [("", 1), ("default", 1), ("forgetful", 1), ("forgetful default", 1), ("sound", 0)]
     {
-        let sandbox = Sandbox::new();
-        sandbox.write("door.py", include_str!("door.py"));
-        sandbox.write("visit.toml", visit);
-        let file = format!(
-            "faults.kinds = ['races']\n[[machine]]\nname = 'api'\nready.tcp = 8080\n\
-             command = ['/usr/bin/python3', '-S', '-B', 'door.py', '{traits}']\n\
-             [workload]\nkind = 'flows'\nprotocol = 'http'\nport = 8080\nscenario = 'visit.toml'\n"
-        );
-        let screen = sandbox.test(&file, 8, code);
+        let screen = super::races_of(include_str!("door.py"), traits, visit, code);
         assert_eq!(screen.contains("`door.code`"), code == 1, "{traits}: {screen}");
     }
 }

@@ -4,6 +4,7 @@ import json
 import sqlite3
 import sys
 import threading
+import time
 import uuid
 from contextlib import closing, nullcontext
 from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
@@ -145,10 +146,12 @@ class Api(BaseHTTPRequestHandler):
 
     def do_POST(self):
         self.cart = self.cookie
-        if "leaky" in BUG:
-            with connect() as db:
-                db.execute("INSERT INTO reservation VALUES ('lamp')")
         if "refusing" in BUG and ONE_AT_A_TIME.locked():
+            # Only a hold keeps the lock so long, and then it is always the rival that is refused.
+            time.sleep(0.1 if "leaky" in BUG else 0)
+            if "leaky" in BUG and ONE_AT_A_TIME.locked():
+                with connect() as db:
+                    db.execute("INSERT INTO reservation VALUES ('lamp')")
             self.reply(409, {})
             return
         try:

@@ -1,6 +1,6 @@
 //! Racing requests may get other ids than in a serial order, but that excuses nothing else.
 
-use crate::Sandbox;
+use super::races_of;
 
 /// The visit posts to the `paths`, and then reads all tables. The first step gives `${cart}`, and `/form` is a read
 /// that gives `${form}`.
@@ -12,16 +12,8 @@ fn race(paths: &[&str], bug: &str, code: i32) -> String {
     };
     let gives = if paths.concat().contains("${cart}") { "extract.cart = '/cart'\n" } else { "" };
     let (first, later) = (step(&paths[0]), String::from_iter(paths[1..].iter().map(step)));
-    let sandbox = Sandbox::new();
-    sandbox.write("ids.py", include_str!("ids.py"));
-    sandbox.write("visit.toml", format!("[[flow]]\n{first}{gives}{later}[[flow.step]]\npath = '/all'\n"));
-    let file = format!(
-        "faults.kinds = ['races']\n\
-         [[machine]]\nname = 'api'\nready.tcp = 8080\n\
-         command = ['/usr/bin/python3', '-S', '-B', 'ids.py', '{bug}']\n\
-         [workload]\nkind = 'flows'\nprotocol = 'http'\nport = 8080\nscenario = 'visit.toml'\n"
-    );
-    sandbox.test(&file, 8, code)
+    let visit = format!("[[flow]]\n{first}{gives}{later}[[flow.step]]\npath = '/all'\n");
+    races_of(include_str!("ids.py"), bug, &visit, code)
 }
 
 /// It passes without the `bug`, and with it the screen has the `words`.

@@ -42,6 +42,22 @@ fn shop() -> Sandbox {
     sandbox
 }
 
+/// The races of a `visit` of a Python server, which gets the `way` as its argument.
+#[cfg(feature = "second-tier")]
+#[track_caller]
+fn races_of(server: &str, way: &str, visit: &str, code: i32) -> String {
+    let sandbox = Sandbox::new();
+    sandbox.write("server.py", server);
+    sandbox.write("visit.toml", visit);
+    let file = format!(
+        "faults.kinds = ['races']\n\
+         [[machine]]\nname = 'api'\nready.tcp = 8080\n\
+         command = ['/usr/bin/python3', '-S', '-B', 'server.py', '{way}']\n\
+         [workload]\nkind = 'flows'\nprotocol = 'http'\nport = 8080\nscenario = 'visit.toml'\n"
+    );
+    sandbox.test(&file, 8, code)
+}
+
 fn with(bug: &str, technique: &str) -> String {
     FILE.replace("${env:BUG:-none}", bug) + &format!("[faults]\nkinds = [{technique:?}]\n")
 }

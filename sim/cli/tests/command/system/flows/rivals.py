@@ -1,4 +1,4 @@
-"""Requests whose damage looks like something harmless, or the reverse. The argument names a bug, or a way to have none."""
+"""Requests whose damage looks harmless, or the reverse. The argument names a bug, or a way to have none."""
 
 import json
 import os

@@ -1,6 +1,6 @@
 //! What a rival does to a request may look like chance or like a busy database, and it may show only in the reply.
 
-use crate::Sandbox;
+use super::races_of;
 
 /// The visit posts to the `paths`, and then reads all tables. `/sell/linked` gives its id to that read.
 #[track_caller]
@@ -12,16 +12,7 @@ fn race(paths: &[&str], way: &str, code: i32) -> String {
         ["/sell/linked"] => "extract.sale = '/id'\n[[flow.step]]\npath = '/all/${sale}'\n",
         _ => "[[flow.step]]\npath = '/all'\n",
     };
-    let sandbox = Sandbox::new();
-    sandbox.write("rivals.py", include_str!("rivals.py"));
-    sandbox.write("visit.toml", format!("[[flow]]\n{steps}{read}"));
-    let file = format!(
-        "faults.kinds = ['races']\n\
-         [[machine]]\nname = 'api'\nready.tcp = 8080\n\
-         command = ['/usr/bin/python3', '-S', '-B', 'rivals.py', '{way}']\n\
-         [workload]\nkind = 'flows'\nprotocol = 'http'\nport = 8080\nscenario = 'visit.toml'\n"
-    );
-    sandbox.test(&file, 8, code)
+    races_of(include_str!("rivals.py"), way, &format!("[[flow]]\n{steps}{read}"), code)
 }
 
 #[test]
