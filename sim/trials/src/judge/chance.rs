@@ -309,6 +309,16 @@ impl Judge<'_> {
         Ok(again.caught.is_none() || !left.changes.is_empty() && !own.changes.is_empty())
     }
 
+    /// Whether the reads of a run are those of its successful requests and retries, one after the other.
+    fn shows_only_its_successes(&self, run: Seen<'_>) -> Asked<bool> {
+        let scene = self.scene_of(run);
+        let retries = scene.retries.iter().map(|index| &scene.requests[*index]).zip(&run.retries);
+        let sent = scene.requests.iter().zip(&run.answers).chain(retries);
+        let order =
+            sent.filter(|(_, answer)| answer.is_success).map(|(request, _)| request.clone()).collect();
+        Ok(self.nearest(run, (&[order], Depth::Shown), &is_shown)?.changes.is_empty())
+    }
+
     /// A third number, which neither the first run of a scene nor a reference has, may be how long a request has waited.
     /// True if the second run differs only in such numbers, which are then masked.
     fn without_waits(
@@ -317,12 +327,8 @@ impl Judge<'_> {
         (damage, left): (&mut Damage, &Damage),
         orders: &[Order],
     ) -> Asked<bool> {
-        // If another step has failed this time, the number is that of another damage.
-        let outcomes = |run: Seen<'_>| {
-            let steps = self.scene_of(run).requests.iter().map(|request| request.step);
-            BTreeSet::from_iter(steps.zip(run.answers.iter().map(|answer| answer.is_success)))
-        };
-        if outcomes(seen) != outcomes(again) {
+        // If another request has failed this time, that alone may explain the other number.
+        if !have_the_same_statuses([seen, again]) && self.shows_only_its_successes(again)? {
             return Ok(false);
         }
         let is_a_third = |it: &Change| {

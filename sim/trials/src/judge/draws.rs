@@ -2,6 +2,7 @@
 //! damage. Only restarts show that, and they are dear, so the totals of lost updates are recognised without them.
 
 use super::chance::have_the_same_statuses;
+use super::process::after_another_visit;
 use super::references::MaskSource;
 use super::{Asked, Damage, Judge, Seen, is_shown, is_stored, is_within, overlaps};
 use crate::scene::{Depth, Order, Request, Scene, Variation};
@@ -28,11 +29,15 @@ fn is_close(one: f64, other: f64) -> bool {
     (one - other).abs() < ROUNDING
 }
 
-/// The shapes of the statements that write and of the locks of SQLite, in their order. A lock may be tried many times.
-fn writes_of(run: Seen<'_>) -> Vec<&str> {
-    let writes =
-        run.get().events.iter().filter(|event| event.act == Act::Lock || !event.statement.writes.is_empty());
-    let mut shapes = Vec::from_iter(writes.map(Event::shape));
+/// The shapes of the locks of SQLite, and of the statements on the tables that a run writes to. A lock that is tried many
+/// times counts once.
+fn work_of(run: Seen<'_>) -> Vec<&str> {
+    let events = &run.get().events;
+    let is_written = |table| events.iter().any(|event| event.statement.writes.contains(table));
+    let work = events.iter().filter(|event| {
+        event.act == Act::Lock || event.statement.writes.iter().chain(&event.statement.reads).any(is_written)
+    });
+    let mut shapes = Vec::from_iter(work.map(Event::shape));
     shapes.dedup();
     shapes
 }
@@ -113,8 +118,8 @@ impl Judge<'_> {
         self.nearest(seen, (orders, Depth::Shown), &is_shown)
     }
 
-    /// Whether the `damage` is an empty or old value in place of a masked one, and is gone if the scene follows a restart. A
-    /// request may draw such a value so rarely that no reference run has it, and each fork of the scene draws it again.
+    /// Whether the `damage` is only in values that a serial order masks, and is gone if the scene follows a restart. A
+    /// request may draw a blank so rarely that no reference run has it, and each fork of the scene draws it again.
     pub(super) fn is_a_rare_draw(&self, scene: &Scene, damage: &Damage, orders: &[Order]) -> Asked<bool> {
         let seen = self.see(scene)?;
         let may_be_drawn =
@@ -126,10 +131,10 @@ impl Judge<'_> {
         }
         let is_the_same = |change: &Change| damage.changes.iter().any(|own| overlaps(own, change));
         for salt in 1..=RESTARTS_OF_A_SCENE {
-            let again = self.see(&scene.varied(Variation::RestartedBefore(salt)))?;
-            // A restart may have lost what the requests need, or have moved the injection point.
+            let again = self.see(&after_another_visit(scene, salt))?;
+            // A restart may have emptied a cache, lost what the requests need, or moved the injection point.
             if have_the_same_statuses([seen, again])
-                && writes_of(seen) == writes_of(again)
+                && work_of(seen) == work_of(again)
                 && self.nearest(again, (orders, Depth::Shown), &is_the_same)?.changes.is_empty()
             {
                 return Ok(true);

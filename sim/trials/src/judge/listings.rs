@@ -4,7 +4,6 @@
 use super::{Asked, Damage, Judge, Seen, is_stored};
 use crate::scene::{Depth, Request, Scene};
 use crate::state::{Change, Location, SkippedIds, split_number};
-use seedstorm_protocols::pattern::has_digit;
 use std::collections::BTreeSet;
 
 /// For one value of one request.
@@ -137,7 +136,7 @@ impl<'a> Judge<'a> {
         Ok(true)
     }
 
-    /// Whether the reads show other numbers even if the link `name` leads to the new entry in both runs.
+    /// Whether the reads show other values even if the link `name` leads to the new entry in both runs.
     fn is_the_new_entry_damaged(&self, runs: [Seen<'_>; 2], name: usize) -> Asked<bool> {
         let idle = self.reference(&[], Depth::Shown)?;
         let with_the_old = usize::from(runs[0].links.get(&name) != idle.links.get(&name));
@@ -147,13 +146,10 @@ impl<'a> Judge<'a> {
         let mut new_ids = &run.state.listed() - &idle.state.listed();
         new_ids.retain(|(place, column, _)| columns.iter().any(|own| (&own.0, &own.1) == (place, column)));
         let new_ids = BTreeSet::from_iter(new_ids.iter().map(|(.., id)| id.trim_matches('"').to_owned()));
-        if !(1..=MOST_IDS).contains(&new_ids.len()) {
+        if new_ids.is_empty() {
             return Ok(false);
         }
-        let is_damage = |change: &Change| {
-            self.follows_one_of(&[name], change)
-                && change.is_only_in(|values| values.into_iter().all(has_digit))
-        };
+        let is_damage = |change: &Change| self.follows_one_of(&[name], change) && change.is_in_values();
         for id in new_ids {
             let (mut scene, mut alike) = (self.scene_of(run).clone(), runs);
             scene.listed.push((name, id.clone()));

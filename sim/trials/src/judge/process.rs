@@ -17,10 +17,9 @@ fn differ_only_in_digits(values: [&str; 2]) -> bool {
     one == other
 }
 
-/// A reference run after a restart, before which the user does again what they have done so far.
-fn after_another_visit(order: &[Request], salt: u64) -> Scene {
-    let restarted = Scene::reference(order, Depth::Shown).varied(Variation::RestartedBefore(salt));
-    Scene { reloads_first: true, repeats_the_visit: true, ..restarted }
+/// A scene after a restart, before which the user does again what they have done so far.
+pub(super) fn after_another_visit(scene: &Scene, salt: u64) -> Scene {
+    Scene { reloads_first: true, repeats_the_visit: true, ..scene.varied(Variation::RestartedBefore(salt)) }
 }
 
 impl Judge<'_> {
@@ -70,7 +69,7 @@ impl Judge<'_> {
             if !is_touched(&damage, &self.difference(restarted, usual, Depth::Shown)?) {
                 return Ok(damage);
             }
-            let run = |salt| self.see(&after_another_visit(&order, salt));
+            let run = |salt| self.see(&after_another_visit(&Scene::reference(&order, Depth::Shown), salt));
             self.learn_the_draws([run(salt)?, run(salt + 1)?], are_small)?;
             damage = self.nearest(seen, (orders, Depth::Shown), &is_shown)?;
         }
@@ -98,7 +97,7 @@ impl Judge<'_> {
         {
             return Ok(false);
         }
-        for run in [restarted, self.see(&after_another_visit(order, 1))?] {
+        for run in [restarted, self.see(&after_another_visit(&Scene::reference(order, Depth::Shown), 1))?] {
             let mut changed = self.difference(run, usual, Depth::Shown)?;
             changed.retain(Change::is_in_values);
             if !damage.changes.iter().all(|change| is_within(change, &changed)) {

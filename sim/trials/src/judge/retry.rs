@@ -105,7 +105,11 @@ impl Judge<'_> {
         if self.lists_a_failed_call(scene, &after, &left)? {
             return alarm(Flaw::BestEffort, left);
         }
-        self.confirm(Alarm { scene: retried, flaw: Flaw::Lasting, damage: left }, &orders)
+        let confirmed = self.confirm(Alarm { scene: retried, flaw: Flaw::Lasting, damage: left }, &orders)?;
+        // If the damage of a race has turned out to be noise by now, nothing has called for the retry.
+        let was_sound = scene.is_a_race()
+            && self.nearest(self.see(scene)?, (first, Depth::Shown), &is_shown)?.changes.is_empty();
+        Ok(confirmed.filter(|_| !was_sound))
     }
 
     /// Those that a scene may be like when these requests have been sent `again`.

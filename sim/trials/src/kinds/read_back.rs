@@ -18,7 +18,7 @@ fn has_its_own(answer: &Answer, other: &Answer) -> bool {
 }
 
 /// Whether each request of an order adds a row, and gets a reply of its own. After two edits of one row, both users may
-/// rightly see the last.
+/// rightly see the last, and a list that grows is no entry.
 fn makes_two_entries(judge: &Judge<'_>, order: &[Request]) -> Asked<bool> {
     let [first, second] = order else { return Ok(false) };
     let answers = &judge.reference(order, judge.memory.depth)?.get().answers;
@@ -26,6 +26,7 @@ fn makes_two_entries(judge: &Judge<'_>, order: &[Request]) -> Asked<bool> {
         Ok(judge.effect_of(before, request)?.iter().any(|change| change.wanted.is_none()))
     };
     Ok(answers.iter().all(|answer| answer.is_success)
+        && answers[0].rows == answers[1].rows
         && has_its_own(&answers[0], &answers[1])
         && has_its_own(&answers[1], &answers[0])
         && adds_a_row(None, first)?

@@ -33,12 +33,14 @@ impl<L: Lab> Player<'_, L> {
         let rival = async {
             until(|| scene.point.is_none() || has_ended.get() || self.lab.caught().is_some()).await;
             // A thread that is locked out of a read gets in if it tries while the rival has the lock, since SQLite shares
-            // that within a process. It tries often at first, and then only ten times a second.
-            if scene.point.as_ref().is_some_and(|point| point.then.is_some()) {
+            // that within a process. It tries often at first, and then only ten times a second. The hold also outlasts
+            // the rival, so that a request which has given up is answered before it ends.
+            let is_at_a_read = scene.point.as_ref().is_some_and(|point| point.then.is_some());
+            if is_at_a_read {
                 sleep(QUIET).await;
             }
-            self.submit_during_a_hold(second, self.sender_of(second).walk, (scene, Duration::ZERO), seen)
-                .await
+            let longer = if is_at_a_read { QUIET } else { Duration::ZERO };
+            self.submit_during_a_hold(second, self.sender_of(second).walk, (scene, longer), seen).await
         };
         let is_in_step = scene.kind == SceneKind::Race(Meeting::InStep);
         let conduct = OptionFuture::from(is_in_step.then(|| self.keep_calls_in_step(Duration::ZERO)));

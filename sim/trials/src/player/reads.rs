@@ -1,7 +1,7 @@
 //! What the application shows at the end of a scene: the replies to the flow's reads.
 
-use super::Player;
 use super::user::{ask, insist, is_unserved};
+use super::{Player, QUIET};
 use crate::lab::Lab;
 use crate::observation::{Answer, Observation};
 use crate::rehearsal::Credentials;
@@ -184,6 +184,8 @@ impl<L: Lab> Player<'_, L> {
             Vec::from_iter(scene.rereads.iter().copied().filter(|it| self.rehearsal.can_be_reread(*it)));
         for _ in (0..REREADS).filter(|_| !again.is_empty()) {
             let mut round = Observation::default();
+            // A read that fails once by chance would make all that it shows look like noise.
+            reading.deadline = reading.deadline.max(Instant::now() + QUIET);
             self.read_each(&again, &mut walks, &reading, &mut round).await;
             seen.rereads.push(round.state);
         }

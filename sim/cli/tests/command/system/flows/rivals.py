@@ -6,6 +6,7 @@ import secrets
 import sqlite3
 import sys
 import threading
+import time
 from contextlib import closing
 from http.server import BaseHTTPRequestHandler, HTTPServer, ThreadingHTTPServer
 from socketserver import ForkingMixIn
@@ -13,11 +14,12 @@ from socketserver import ForkingMixIn
 WAY = sys.argv[1]
 SCHEMA = """
 PRAGMA journal_mode = WAL;
-CREATE TABLE IF NOT EXISTS shop AS SELECT 50 stock, '' motto;
+CREATE TABLE IF NOT EXISTS shop AS SELECT 50 stock, '' motto, NULL link, 1 is_open, 0 calls, 0 longest_wait;
 CREATE TABLE IF NOT EXISTS sale (id INTEGER PRIMARY KEY, item);
 CREATE TABLE IF NOT EXISTS ticket (day UNIQUE, coupon);
 """
-double_click = threading.Lock()
+guard = threading.Lock()
+cache = {}
 # As a generator in memory may: the first process draws a blank for its second request, in each of its forks.
 blanks = [] if os.path.exists("/data/app.db") else [False, True]
 
@@ -34,13 +36,46 @@ def rows(db, statement, *values):
 
 def buy(db, text):
     """Without a transaction, so a busy database may leave the sale and the stock apart."""
-    if not double_click.acquire(blocking=False):
+    if not guard.acquire(blocking=False):
         return None
     try:
         db.execute("INSERT INTO sale (item) VALUES ('lamp')")
         return rows(db, "UPDATE shop SET stock = stock - 1")
     finally:
-        double_click.release()
+        guard.release()
+
+
+def buy_in_turn(db, text):
+    db.execute("BEGIN")
+    rows(db, "SELECT is_open FROM shop")
+    with guard:
+        db.execute("UPDATE shop SET stock = stock - 1")
+        db.execute("COMMIT")
+        return rows(db, "INSERT INTO sale (item) VALUES ('lamp')")
+
+
+def close(db, text):
+    """It notes how long it has waited, and chance decides who comes first after that."""
+    start = time.monotonic()
+    with guard:
+        noted = [WAY == "counting", int((time.monotonic() - start) * 1000)]
+        db.execute("UPDATE shop SET calls = calls + ?, longest_wait = max(longest_wait, ?)", noted)
+    time.sleep(secrets.randbelow(50) / 1000)
+    return [] if db.execute("UPDATE shop SET is_open = 0 WHERE is_open").rowcount else None
+
+
+def edit(db, text):
+    """The bug: with a warm cache it saves the whole row, with the link that the cache had."""
+    if "link" in cache:
+        return rows(db, "UPDATE shop SET motto = 'new', link = ?", cache["link"])
+    return rows(db, "UPDATE shop SET motto = 'new'")
+
+
+def share(db, text):
+    link = secrets.token_hex(16)
+    db.execute("UPDATE shop SET link = coalesce(link, ?)", [link])
+    cache.clear()
+    return []
 
 
 def spin(db, text):
@@ -55,6 +90,8 @@ def spin(db, text):
 
 def sell(db, text):
     sale = db.execute("INSERT INTO sale (item) VALUES (?)", [text]).lastrowid
+    if WAY == "list":
+        return rows(db, "SELECT * FROM sale ORDER BY id DESC")
     if WAY == "count":
         return rows(db, "SELECT count(*) sales FROM sale")[0]
     return rows(db, "SELECT * FROM sale WHERE id = ? OR ? ORDER BY id DESC", sale, WAY == "latest")[0]
@@ -65,13 +102,16 @@ def rename(db, text):
     return rows(db, "SELECT motto FROM shop")[0]
 
 
-ROUTES = {it.__name__: it for it in (buy, spin, sell, rename)}
+ROUTES = {it.__name__: it for it in (buy, buy_in_turn, close, edit, share, spin, sell, rename)}
 ROUTES["restock"] = lambda db, text: rows(db, "UPDATE shop SET stock = stock + 10")
+ROUTES["reopen"] = lambda db, text: rows(db, "UPDATE shop SET is_open = 1")
 
 
 class Api(BaseHTTPRequestHandler):
     def do_GET(self):
         with connect() as db:
+            if self.path == "/form":
+                cache.update(rows(db, "SELECT link FROM shop")[0])
             self.reply(200, {name: rows(db, f"SELECT * FROM {name}") for name in ("shop", "sale", "ticket")})
 
     def do_POST(self):
@@ -81,6 +121,7 @@ class Api(BaseHTTPRequestHandler):
                 content = ROUTES[route](db, text)
             self.reply(409 if content is None else 200, content or {})
         except sqlite3.OperationalError:
+            time.sleep(0.2 if route == "buy_in_turn" else 0)
             self.reply(500 if route == "restock" and "unlike" in WAY else 503, {})
 
     def reply(self, status, content):
@@ -95,6 +136,6 @@ class ForkingServer(ForkingMixIn, HTTPServer):
 # It stays open beside threads, so that the log is not removed after each request. It must not cross a fork.
 with connect() as first:
     first.executescript(SCHEMA)
-    if WAY not in ("latest", "own", "count"):
+    if WAY not in ("latest", "own", "count", "list"):
         ThreadingHTTPServer(("0.0.0.0", 8080), Api).serve_forever()
 ForkingServer(("0.0.0.0", 8080), Api).serve_forever()

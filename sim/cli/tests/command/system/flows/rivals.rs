@@ -2,17 +2,28 @@
 
 use super::races_of;
 
-/// The visit posts to the `paths`, and then reads all tables. `/sell/linked` gives its id to that read.
+const READ: &str = "[[flow.step]]\npath = '/all'\n";
+
+fn posts(paths: &[&str]) -> String {
+    paths.iter().map(|path| format!("[[flow.step]]\nmethod = 'POST'\npath = '{path}'\n")).collect()
+}
+
+#[track_caller]
+fn visit(steps: &str, way: &str, code: i32) -> String {
+    races_of(include_str!("rivals.py"), way, &format!("[[flow]]\n{steps}"), code)
+}
+
+/// The visit posts to the `paths`, and then reads all tables.
 #[track_caller]
 fn race(paths: &[&str], way: &str, code: i32) -> String {
-    let steps = String::from_iter(
-        paths.iter().map(|path| format!("[[flow.step]]\nmethod = 'POST'\npath = '{path}'\n")),
-    );
-    let read = match paths {
-        ["/sell/linked"] => "extract.sale = '/id'\n[[flow.step]]\npath = '/all/${sale}'\n",
-        _ => "[[flow.step]]\npath = '/all'\n",
-    };
-    races_of(include_str!("rivals.py"), way, &format!("[[flow]]\n{steps}{read}"), code)
+    visit(&(posts(paths) + READ), way, code)
+}
+
+/// A sale, whose reply has the id for the next read at the `pointer`.
+#[track_caller]
+fn race_of_a_linked_sale(pointer: &str, way: &str) -> String {
+    let read = "[[flow.step]]\npath = '/all/${sale}'\n";
+    visit(&format!("{}extract.sale = '{pointer}'\n{read}", posts(&["/sell/lamp"])), way, 0)
 }
 
 #[test]
@@ -29,15 +40,35 @@ fn an_empty_value_in_place_of_a_drawn_one_fails_only_if_it_repeats_after_a_resta
 }
 
 #[test]
-fn two_requests_that_get_the_same_new_entry_are_warned_of() {
-    for paths in [&["/sell/lamp", "/sell/desk"][..], &["/sell/linked"]] {
-        assert!(race(paths, "latest", 0).contains("both-accepted"), "{paths:?}");
-        assert!(!race(paths, "own", 0).contains("both-accepted"), "{paths:?}");
+fn a_race_that_needs_a_warm_cache_is_no_chance() {
+    let steps = format!("[[flow.step]]\npath = '/form'\n{}{READ}", posts(&["/edit", "/share"]));
+    assert!(visit(&steps, "cached", 1).contains("`shop.link` at null"));
+}
+
+#[test]
+fn a_waiting_time_is_no_damage_whoever_wins_and_calls_for_no_retry() {
+    for way in ["timing", "counting"] {
+        let screen = race(&["/close", "/reopen", "/close/as-staff"], way, 0);
+        assert!(screen.contains("PASS"), "{way}: {screen}");
     }
 }
 
 #[test]
-fn both_replies_may_show_the_last_edit_or_the_last_count() {
+fn a_request_that_gives_up_at_a_held_read_is_excused_however_late_it_is_answered() {
+    assert!(race(&["/buy_in_turn"], "impatient", 0).contains("soon gives up on a lock"));
+}
+
+#[test]
+fn two_requests_that_get_the_same_new_entry_are_warned_of() {
+    for (way, warns) in [("latest", true), ("own", false)] {
+        assert_eq!(race(&["/sell/lamp", "/sell/desk"], way, 0).contains("both-accepted"), warns);
+        assert_eq!(race_of_a_linked_sale("/id", way).contains("both-accepted"), warns);
+    }
+}
+
+#[test]
+fn both_replies_may_show_the_last_edit_the_last_count_or_the_whole_list() {
     assert!(!race(&["/rename/lamp", "/rename/desk"], "own", 0).contains("both-accepted"));
     assert!(!race(&["/sell/lamp", "/sell/desk"], "count", 0).contains("both-accepted"));
+    assert!(!race_of_a_linked_sale("/0/id", "list").contains("both-accepted"));
 }
