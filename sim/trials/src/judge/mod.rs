@@ -195,13 +195,14 @@ impl<'a> Judge<'a> {
         if scene.requests == [self.setting.own()] {
             self.find_a_rival_that_extends()?;
         }
+        if scene.is_a_race() {
+            self.forget_the_draws_of_other_races(scene);
+        }
         if self.memory.depth == Depth::Bare {
             return self.compare_the_stores(scene).map(|()| None);
         }
         if scene.is_a_power_loss() {
             self.forget_the_lost_sessions();
-        } else if scene.is_a_race() {
-            self.forget_the_draws_of_other_races(scene);
         }
         let (depth, first) = (self.memory.depth, scene.at(self.memory.depth));
         let (first, seen) = self.with_listed_ids(&first)?;

@@ -236,19 +236,14 @@ impl<'a> Judge<'a> {
         self.memory.mask_sources[1].retain(|it| !matches!(it, MaskSource::Retried(..)));
     }
 
-    /// A column that is drawn where one request takes effect may be a total where two do, and only their restarts show that.
+    /// A column that is drawn where one request takes effect may be a total where two do, and only their own runs show that.
     pub(super) fn forget_the_draws_of_other_races(&mut self, race: &Scene) {
         let requests = BTreeSet::from_iter(race.requests.iter().cloned());
-        if std::mem::replace(&mut self.memory.racers, requests.clone()) == requests {
-            return;
-        }
-        let is_restarted =
-            |place: usize| matches!(self.observations.all[place].0.variation, Variation::RestartedBefore(_));
-        for sources in &mut self.memory.mask_sources {
-            sources.retain(|source| match source {
-                MaskSource::Equal([_, varied]) => !is_restarted(*varied),
-                other => !matches!(other, MaskSource::Drawn(..)),
-            });
+        let earlier = std::mem::replace(&mut self.memory.racers, requests.clone());
+        if !earlier.is_empty() && earlier != requests {
+            for sources in &mut self.memory.mask_sources {
+                sources.retain(|source| !matches!(source, MaskSource::Equal(_) | MaskSource::Drawn(..)));
+            }
         }
     }
 

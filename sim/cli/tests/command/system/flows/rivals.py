@@ -2,6 +2,7 @@
 
 import json
 import os
+import random
 import secrets
 import sqlite3
 import sys
@@ -16,8 +17,10 @@ SCHEMA = """
 PRAGMA journal_mode = WAL;
 CREATE TABLE IF NOT EXISTS shop AS SELECT 50 stock, '' motto, NULL link, 1 is_open, 0 calls, 0 longest_wait;
 CREATE TABLE IF NOT EXISTS sale (id INTEGER PRIMARY KEY, item);
+CREATE TABLE IF NOT EXISTS delivery (key UNIQUE, amount);
 CREATE TABLE IF NOT EXISTS ticket (day UNIQUE, coupon);
 """
+TABLES = ("shop", "sale", "delivery", "ticket")
 guard = threading.Lock()
 cache = {}
 # As a generator in memory may: the first process draws a blank for its second request, in each of its forks.
@@ -64,6 +67,16 @@ def close(db, text):
     return [] if db.execute("UPDATE shop SET is_open = 0 WHERE is_open").rowcount else None
 
 
+def deliver(db, key):
+    """It adds a random amount, once for each key. The bug: it adds that to the stock that it has read before."""
+    stale = rows(db, "SELECT stock FROM shop")[0]["stock"]
+    amount = 1000 + (secrets.randbelow(9000) if "secret" in WAY else random.randrange(9000))
+    db.execute("BEGIN IMMEDIATE")
+    if db.execute("INSERT OR IGNORE INTO delivery VALUES (?, ?)", [key, amount]).rowcount:
+        db.execute("UPDATE shop SET stock = coalesce(?, stock) + ?", [stale if "stale" in WAY else None, amount])
+    return rows(db, "COMMIT")
+
+
 def edit(db, text):
     """The bug: with a warm cache it saves the whole row, with the link that the cache had."""
     if "link" in cache:
@@ -102,17 +115,19 @@ def rename(db, text):
     return rows(db, "SELECT motto FROM shop")[0]
 
 
-ROUTES = {it.__name__: it for it in (buy, buy_in_turn, close, edit, share, spin, sell, rename)}
+ROUTES = {it.__name__: it for it in (buy, buy_in_turn, close, deliver, edit, share, spin, sell, rename)}
 ROUTES["restock"] = lambda db, text: rows(db, "UPDATE shop SET stock = stock + 10")
 ROUTES["reopen"] = lambda db, text: rows(db, "UPDATE shop SET is_open = 1")
 
 
 class Api(BaseHTTPRequestHandler):
     def do_GET(self):
+        # As a tip of the day does, it takes a number from the generator of the writes.
+        random.random()
         with connect() as db:
             if self.path == "/form":
                 cache.update(rows(db, "SELECT link FROM shop")[0])
-            self.reply(200, {name: rows(db, f"SELECT * FROM {name}") for name in ("shop", "sale", "ticket")})
+            self.reply(200, {name: rows(db, f"SELECT * FROM {name}") for name in TABLES})
 
     def do_POST(self):
         route, _, text = self.path[1:].partition("/")

@@ -40,6 +40,14 @@ fn an_empty_value_in_place_of_a_drawn_one_fails_only_if_it_repeats_after_a_resta
 }
 
 #[test]
+fn a_total_that_looks_drawn_with_one_key_is_still_checked_with_two() {
+    for (way, code) in [("stale", 1), ("stale and secret", 1), ("sound", 0), ("sound and secret", 0)] {
+        let screen = race(&["/deliver/9c9e6679-7425-40de-944b-e07fc1f90ae7"], way, code);
+        assert_eq!(screen.contains("`shop.stock` at"), code == 1, "{way}: {screen}");
+    }
+}
+
+#[test]
 fn a_race_that_needs_a_warm_cache_is_no_chance() {
     let steps = format!("[[flow.step]]\npath = '/form'\n{}{READ}", posts(&["/edit", "/share"]));
     assert!(visit(&steps, "cached", 1).contains("`shop.link` at null"));
