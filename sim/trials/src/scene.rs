@@ -252,6 +252,8 @@ pub struct Scene {
     pub(crate) reloads_first: bool,
     /// After a restart, the user also repeats the [steps that may have filled its memory](crate::Rehearsal::repeatable_before).
     pub(crate) repeats_the_visit: bool,
+    /// Of those steps, none that changes a store is repeated.
+    pub(crate) spares_the_stores: bool,
     pub(crate) depth: Depth,
     /// Ids that lists show and no reply has given, each with the number of its value. The reads are sent for those too.
     /// The value of a link takes the place of the one that its list would give.

@@ -29,13 +29,14 @@ fn is_close(one: f64, other: f64) -> bool {
     (one - other).abs() < ROUNDING
 }
 
-/// The shapes of the locks of SQLite, and of the statements on the tables that a run writes to. A lock that is tried many
+/// The shapes of the write locks of SQLite, and of the statements on the tables that a run writes to. A lock that is tried many
 /// times counts once.
 fn work_of(run: Seen<'_>) -> Vec<&str> {
     let events = &run.get().events;
     let is_written = |table| events.iter().any(|event| event.statement.writes.contains(table));
     let work = events.iter().filter(|event| {
-        event.act == Act::Lock || event.statement.writes.iter().chain(&event.statement.reads).any(is_written)
+        event.act == Act::Lock && !event.is_a_file_read()
+            || event.statement.writes.iter().chain(&event.statement.reads).any(is_written)
     });
     let mut shapes = Vec::from_iter(work.map(Event::shape));
     shapes.dedup();
@@ -131,7 +132,7 @@ impl Judge<'_> {
         }
         let is_the_same = |change: &Change| damage.changes.iter().any(|own| overlaps(own, change));
         for salt in 1..=RESTARTS_OF_A_SCENE {
-            let again = self.see(&after_another_visit(scene, salt))?;
+            let again = self.see(&Scene { spares_the_stores: true, ..after_another_visit(scene, salt) })?;
             // A restart may have emptied a cache, lost what the requests need, or moved the injection point.
             if have_the_same_statuses([seen, again])
                 && work_of(seen) == work_of(again)

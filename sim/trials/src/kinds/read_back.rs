@@ -26,9 +26,9 @@ fn makes_two_entries(judge: &Judge<'_>, order: &[Request]) -> Asked<bool> {
         Ok(judge.effect_of(before, request)?.iter().any(|change| change.wanted.is_none()))
     };
     Ok(answers.iter().all(|answer| answer.is_success)
-        && answers[0].rows == answers[1].rows
         && has_its_own(&answers[0], &answers[1])
         && has_its_own(&answers[1], &answers[0])
+        && answers[1].rows == judge.reference(&order[1..], judge.memory.depth)?.answers[0].rows
         && adds_a_row(None, first)?
         && adds_a_row(Some(first), second)?)
 }

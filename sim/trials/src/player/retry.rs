@@ -34,10 +34,11 @@ impl<L: Lab> Player<'_, L> {
             self.log_in(&mut walk).await;
         }
         if scene.reloads_first {
-            let (steps, depth) = match scene.repeats_the_visit {
+            let (mut steps, depth) = match scene.repeats_the_visit {
                 true => (self.rehearsal.repeatable_before(self.step), Depth::Stored),
                 false => (self.rehearsal.unstored_commands_before(self.step), scene.depth),
             };
+            steps.retain(|step| !scene.spares_the_stores || !self.rehearsal.writes(*step));
             self.start_over(&steps, &mut walk, depth).await;
         }
         if is_logged_out || scene.reloads_first {

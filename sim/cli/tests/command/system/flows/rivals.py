@@ -84,6 +84,12 @@ def edit(db, text):
     return rows(db, "UPDATE shop SET motto = 'new'")
 
 
+def edit_all(db, text):
+    """The bug: it writes back the link that it has read."""
+    link = rows(db, "SELECT link FROM shop")[0]["link"]
+    return link and rows(db, "UPDATE shop SET motto = 'new', link = ?", link)
+
+
 def share(db, text):
     link = secrets.token_hex(16)
     db.execute("UPDATE shop SET link = coalesce(link, ?)", [link])
@@ -107,7 +113,8 @@ def sell(db, text):
         return rows(db, "SELECT * FROM sale ORDER BY id DESC")
     if WAY == "count":
         return rows(db, "SELECT count(*) sales FROM sale")[0]
-    return rows(db, "SELECT * FROM sale WHERE id = ? OR ? ORDER BY id DESC", sale, WAY == "latest")[0]
+    row = rows(db, "SELECT * FROM sale WHERE id = ? OR ? ORDER BY id DESC", sale, WAY == "latest")[0]
+    return row | {"words": [{"word": word} for word in row["item"].split("-")]}
 
 
 def rename(db, text):
@@ -115,8 +122,11 @@ def rename(db, text):
     return rows(db, "SELECT motto FROM shop")[0]
 
 
-ROUTES = {it.__name__: it for it in (buy, buy_in_turn, close, deliver, edit, share, spin, sell, rename)}
+ROUTES = {it.__name__: it for it in (buy, buy_in_turn, close, deliver, edit, edit_all, share, spin, sell, rename)}
 ROUTES["restock"] = lambda db, text: rows(db, "UPDATE shop SET stock = stock + 10")
+ROUTES["connect"] = lambda db, text: rows(db, "UPDATE shop SET link = ?", secrets.token_hex(16))
+ROUTES["rotate"] = lambda db, text: rows(db, "UPDATE shop SET link = ? WHERE link NOTNULL", secrets.token_hex(16))
+ROUTES["give"] = lambda db, text: rows(db, "INSERT INTO ticket VALUES (NULL, 'gift')")
 ROUTES["reopen"] = lambda db, text: rows(db, "UPDATE shop SET is_open = 1")
 
 

@@ -35,7 +35,9 @@ fn a_step_that_a_busy_database_leaves_half_done_fails_however_its_rival_answers_
 
 #[test]
 fn an_empty_value_in_place_of_a_drawn_one_fails_only_if_it_repeats_after_a_restart() {
-    assert!(race(&["/spin"], "chance", 0).contains("did not repeat"));
+    for paths in [&["/spin"][..], &["/give", "/spin"]] {
+        assert!(race(paths, "chance", 0).contains("did not repeat"), "{paths:?}");
+    }
     assert!(race(&["/spin"], "lost", 1).contains("`ticket.coupon` at null"));
 }
 
@@ -54,6 +56,11 @@ fn a_race_that_needs_a_warm_cache_is_no_chance() {
 }
 
 #[test]
+fn an_old_token_that_is_written_back_is_no_chance() {
+    assert!(race(&["/connect", "/edit_all", "/rotate"], "stale", 1).contains("`shop.link`"));
+}
+
+#[test]
 fn a_waiting_time_is_no_damage_whoever_wins_and_calls_for_no_retry() {
     for way in ["timing", "counting"] {
         let screen = race(&["/close", "/reopen", "/close/as-staff"], way, 0);
@@ -69,7 +76,7 @@ fn a_request_that_gives_up_at_a_held_read_is_excused_however_late_it_is_answered
 #[test]
 fn two_requests_that_get_the_same_new_entry_are_warned_of() {
     for (way, warns) in [("latest", true), ("own", false)] {
-        assert_eq!(race(&["/sell/lamp", "/sell/desk"], way, 0).contains("both-accepted"), warns);
+        assert_eq!(race(&["/sell/lamp", "/sell/oak-desk"], way, 0).contains("both-accepted"), warns);
         assert_eq!(race_of_a_linked_sale("/id", way).contains("both-accepted"), warns);
     }
 }
