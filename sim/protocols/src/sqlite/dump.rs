@@ -35,6 +35,25 @@ pub fn id_columns(
     of_each_table(&image, |connection, name| names(connection, IDS, [&name]).map(|columns| (name, columns)))
 }
 
+/// Each foreign key of those [`tables`]: its table, its column, and the table that it refers to.
+///
+/// # Errors
+/// As [`tables`].
+#[doc(hidden)]
+pub fn foreign_keys(
+    database: &[u8],
+    wal: Option<&[u8]>,
+    journal: Option<&[u8]>,
+) -> Result<Vec<[String; 3]>, StoreError> {
+    let image = recovered(database, wal.unwrap_or_default(), journal.unwrap_or_default())?;
+    let of_one = |connection: &Connection, name: String| {
+        let mut keys =
+            connection.prepare("SELECT ?1, \"from\", \"table\" FROM pragma_foreign_key_list(?1)")?;
+        keys.query_map([name], |row| Ok([row.get(0)?, row.get(1)?, row.get(2)?]))?.collect()
+    };
+    of_each_table::<Vec<_>>(&image, of_one).map(|tables| tables.concat())
+}
+
 fn of_each_table<T>(
     image: &[u8],
     read: fn(&Connection, String) -> rusqlite::Result<T>,

@@ -8,7 +8,7 @@ mod dump;
 mod recovery;
 
 #[cfg(feature = "stores")]
-pub use dump::{id_columns, tables};
+pub use dump::{foreign_keys, id_columns, tables};
 
 /// How every database begins, whatever it is called.
 pub const MAGIC: &[u8] = b"SQLite format 3\0";

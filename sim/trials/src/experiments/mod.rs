@@ -187,6 +187,7 @@ async fn experiment(lab: &impl Lab, Visit { mut rehearsal, answers, walk }: Visi
     all.schedules = schedules::find(lab, all).await;
     all.stores_without_routines = lab.stores_without_routines().await;
     all.declared_ids = lab.declared_ids().await;
+    all.foreign_keys = lab.foreign_keys().await;
     rehearsal
 }
 

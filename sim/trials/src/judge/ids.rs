@@ -5,7 +5,7 @@ use super::{Asked, Damage, Judge, Seen};
 use crate::scene::{Depth, Order, Request, Scene};
 use crate::state::{Change, Guesses, Masks, Table};
 use seedstorm_protocols::pattern::{MASK, has_digit};
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 
 impl Judge<'_> {
     /// The runs that show which columns count the rows of a `request` of the `order`.
@@ -95,6 +95,14 @@ impl Judge<'_> {
                 (Table::stored(&self.setting.machines[*machine], table), column.clone())
             })
             .collect()
+    }
+
+    pub(super) fn foreign_keys(&self) -> BTreeMap<(Table, String), Table> {
+        let key = |(machine, [table, column, target]): &(usize, [String; 3])| {
+            let stored = |name| Table::stored(&self.setting.machines[*machine], name);
+            ((stored(table), column.clone()), stored(target))
+        };
+        self.rehearsal().foreign_keys.iter().map(key).collect()
     }
 
     /// A request that fails may have taken an id from any counter, also from one in memory.

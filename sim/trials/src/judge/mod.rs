@@ -375,7 +375,7 @@ impl<'a> Judge<'a> {
                 return Err(Stop::Unchecked("its batch has too many calls to try all their orders".into()));
             }
         }
-        if scene.is_a_race() && self.has_only_other_ids(first, &shown)? {
+        if scene.is_a_race() && self.has_only_other_ids(seen, first, &shown)? {
             return Ok(None);
         }
         // Only now are the masks complete.
@@ -422,14 +422,20 @@ impl<'a> Judge<'a> {
 
     /// Whether new rows have only got each other's ids in the `first` damage. They are then listed in another order, which
     /// may change the values that are `shown`: a binary reply, or the entry that a link leads to.
-    fn has_only_other_ids(&self, first: &Damage, shown: &Damage) -> Asked<bool> {
+    fn has_only_other_ids(&self, seen: Seen<'_>, first: &Damage, shown: &Damage) -> Asked<bool> {
+        if !self.is_all_stored() || !shown.changes.iter().all(Change::is_in_values) {
+            return Ok(false);
+        }
         let masks = self.masks(self.memory.depth)?;
-        let is_a_permutation = |(_, changes): &(Order, Vec<Change>)| {
-            masks.is_a_permutation(&Vec::from_iter(changes.iter().filter(|change| is_stored(change))))
-        };
-        Ok(self.is_all_stored()
-            && shown.changes.iter().all(Change::is_in_values)
-            && first.from_each.iter().any(is_a_permutation))
+        for (order, changes) in &first.from_each {
+            let stored = Vec::from_iter(changes.iter().filter(|change| is_stored(change)));
+            if masks
+                .is_a_permutation(&stored, [&seen.state, &self.reference(order, self.memory.depth)?.state])
+            {
+                return Ok(true);
+            }
+        }
+        Ok(false)
     }
 
     /// Masks what an orderly restart changes. If that is all that the step shows, it gives that.

@@ -187,6 +187,7 @@ impl<'a> Judge<'a> {
                 masks.are_times_free = self.setting.is_long();
                 masks.are_replies_ordered = *are_replies_ordered;
                 masks.declared_ids = self.declared_ids().into();
+                masks.foreign_keys = self.foreign_keys().into();
                 masks.note_sent(sent);
                 masks.ignore(&self.setting.ignore);
                 Lookalikes { exact: masks.exact, deadlines: masks.deadlines } = match reads {

@@ -440,6 +440,10 @@ impl Lab for SimulatedLab<'_> {
         self.find_declared_ids().await
     }
 
+    async fn foreign_keys(&self) -> BTreeSet<(usize, [String; 3])> {
+        self.find_foreign_keys().await
+    }
+
     async fn burn_ids(&self) {
         self.burn_ids_of_stores().await;
     }

@@ -211,6 +211,15 @@ impl SimulatedLab<'_> {
         all
     }
 
+    pub(super) async fn find_foreign_keys(&self) -> BTreeSet<(usize, [String; 3])> {
+        let (files, mut all) = (self.stores.borrow().sqlite.clone(), BTreeSet::new());
+        for file in &files {
+            let keys = self.read_sqlite(file, sqlite::foreign_keys).await.unwrap_or_default();
+            all.extend(keys.into_iter().map(|key| (file.0, key)));
+        }
+        all
+    }
+
     pub(super) async fn dump_stores(&self) -> Vec<Dumped> {
         let mut servers = std::mem::take(&mut self.stores.borrow_mut().servers);
         let files = self.stores.borrow().sqlite.clone();

@@ -108,6 +108,8 @@ pub(crate) struct Masks {
     columns: BTreeMap<Location, BTreeMap<String, Mask>>,
     /// The columns that their store declares as ids.
     pub(crate) declared_ids: Rc<BTreeSet<(Table, String)>>,
+    /// The table that each declared foreign key refers to.
+    pub(crate) foreign_keys: Rc<BTreeMap<(Table, String), Table>>,
     /// The id that a new row gets with and without the deletion of another, in each column that has it.
     reused: BTreeMap<Location, BTreeSet<(String, String)>>,
     /// Reference runs disagree on how many rows these have.

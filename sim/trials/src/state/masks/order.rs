@@ -10,7 +10,8 @@ pub(super) const ORDER: &str = "(order)";
 
 impl Masks {
     /// Whether the `changes` say only that new rows have got each other's numbers, as those of interleaved requests do.
-    pub(crate) fn is_a_permutation(&self, changes: &[&Change]) -> bool {
+    /// What refers to those rows in the two `states` may have followed them.
+    pub(crate) fn is_a_permutation(&self, changes: &[&Change], states: [&State; 2]) -> bool {
         let is_permuted = |location: &Location, column: &String| {
             let own = changes.iter().filter(|change| change.location == *location);
             let (mut numbers, mut rests) = ([Vec::new(), Vec::new()], [Vec::new(), Vec::new()]);
@@ -27,7 +28,10 @@ impl Masks {
         let has_such_a_column = |change: &&Change| {
             change.got.iter().flat_map(Row::keys).any(|column| is_permuted(&change.location, column))
         };
-        !changes.is_empty() && changes.iter().all(has_such_a_column)
+        !changes.is_empty()
+            && changes
+                .iter()
+                .all(|change| has_such_a_column(change) || self.follows_swapped_ids(change, states))
     }
 
     /// The entries of each list in a stored row or a reply, in their order.

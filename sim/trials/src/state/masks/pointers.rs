@@ -1,8 +1,9 @@
 //! The ids of new rows are masked, but a value that refers to one of them still has to point to the same row.
 //!
-//! Where all tables count from 1, most ids equal each other by chance. So a number is suspected only if it follows
-//! its row when the two requests of a race change places, or if two rows share it, as no ids do. A rank or a version
-//! may do that too. So unless the number is proven to be a pointer, only a read that follows it can show damage.
+//! Where all tables count from 1, most ids equal each other by chance. So a number is suspected only if it is a foreign
+//! key of SQLite, if it follows its row when the two requests of a race change places, or if two rows share it, as no
+//! ids do. A rank or a version may do that too. So unless the number is proven to be a pointer, only a read that
+//! follows it can show damage.
 
 use super::{Mask, Masks, surplus};
 use crate::state::rows::flatten;
@@ -99,8 +100,41 @@ impl Masks {
         ids
     }
 
+    /// The pairs of declared ids that new rows have got from each other: that of a row in the first state, and in the second.
+    fn swapped_ids(&self, states: [&State; 2]) -> BTreeSet<[String; 2]> {
+        let mut pairs = BTreeSet::new();
+        for (table, column) in self.declared_ids.iter() {
+            let [own, usual] = states.map(|state| {
+                let [changed, _] = surplus([state.rows(table), self.before.rows(table)]);
+                let rows = changed.into_iter().flat_map(|row| flatten(row)).filter_map(|(list, mut row)| {
+                    let id = row.remove(column)?;
+                    Some((self.masked(&Location::new(table, list), row), id))
+                });
+                BTreeMap::from_iter(rows)
+            });
+            if own.keys().eq(usual.keys())
+                && BTreeSet::from_iter(own.values()) == BTreeSet::from_iter(usual.values())
+            {
+                pairs.extend(own.into_values().zip(usual.into_values()).map(<[_; 2]>::from));
+            }
+        }
+        pairs
+    }
+
+    /// Whether a `change` is only in declared ids, which follow rows that have got each other's ids.
+    pub(super) fn follows_swapped_ids(&self, change: &Change, states: [&State; 2]) -> bool {
+        change.columns().into_iter().all(|column| self.is_declared_an_id(&change.location, column))
+            && change.is_only_in(|values| self.swapped_ids(states).contains(&values.map(str::to_owned)))
+    }
+
     fn mask_of(&self, (location, column): &Column) -> Option<Mask> {
         self.columns.get(location)?.get(column).copied()
+    }
+
+    fn is_declared_to_point(&self, (location, column): &Column, (place, key): &Column) -> bool {
+        self.foreign_keys.get(&(location.table.clone(), column.clone())) == Some(&place.table)
+            && self.is_declared_an_id(place, key)
+            && !self.foreign_keys.contains_key(&(place.table.clone(), key.clone()))
     }
 
     fn has_moved(&self, (location, column): &Column) -> bool {
@@ -115,9 +149,18 @@ impl Masks {
 
     /// The columns that point to the rows of a `key` in the `wanted` order and in the `reversed` one.
     fn pointers_to<'i>(&self, key: &Column, [got, wanted, reversed]: [&'i Ids; 3]) -> Vec<&'i Column> {
+        let declared =
+            Vec::from_iter(wanted.values.keys().filter(|column| self.is_declared_to_point(column, key)));
+        // A read shows a foreign key if it has the same values in both runs.
+        let shows_one = |column: &Column| {
+            let has_its_values = |own: &&Column| {
+                [got, wanted].iter().all(|ids| ids.values.get(*own) == ids.values.get(column))
+            };
+            column.0.source().is_shown() && declared.iter().any(has_its_values)
+        };
         let is_a_pointer = |(column, values): &(&Column, &Vec<String>)| {
             let Some(targets) = wanted.targets([*column], key) else { return false };
-            if are_tokens(values) {
+            if are_tokens(values) || declared.contains(column) || shows_one(column) {
                 return true;
             }
             let distinct = |values: &[String]| BTreeSet::from_iter(values).len();

@@ -171,6 +171,28 @@ fn a_guessed_id_may_differ_after_a_success_only_if_another_table_bears_that_out(
 }
 
 #[test]
+fn declared_ids_may_follow_rows_that_have_swapped_theirs_and_no_other_number_may() {
+    let state = |[red, blue]: [u32; 2], link: Value| {
+        let tags = json!([{ "id": red, "name": "red" }, { "id": blue, "name": "blue" }]);
+        tables(&[("tags", tags), ("links", json!([link]))])
+    };
+    let mut masks = Masks::new(&State::default(), NOW_MS);
+    let declared =
+        [("tags", "id"), ("links", "tag")].map(|(table, id)| (Table::stored("db", table), id.to_owned()));
+    masks.declared_ids = BTreeSet::from(declared).into();
+    let usual = state([1, 2], json!({ "tag": 1, "count": 1 }));
+    let is_harmless = |ids, link| {
+        let got = state(ids, link);
+        let mut changes = masks.difference(&got, &usual);
+        changes.retain(|change| change.location.table == Table::stored("db", "links"));
+        masks.is_a_permutation(&Vec::from_iter(&changes), [&got, &usual])
+    };
+    assert!(is_harmless([2, 1], json!({ "tag": 2, "count": 1 })));
+    assert!(!is_harmless([1, 2], json!({ "tag": 2, "count": 1 })));
+    assert!(!is_harmless([2, 1], json!({ "tag": 2, "count": 2 })));
+}
+
+#[test]
 fn a_pointer_follows_its_row_and_an_id_that_equals_it_by_chance_need_not() {
     // The ids of the paid sale and of the gift, the sale of the payment, and the numbers of a shared counter.
     let state = |[paid, gift]: [u32; 2], sale: u32, numbers: Option<[u32; 2]>| {

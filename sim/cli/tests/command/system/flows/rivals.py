@@ -18,9 +18,11 @@ PRAGMA journal_mode = WAL;
 CREATE TABLE IF NOT EXISTS shop AS SELECT 50 stock, '' motto, NULL link, 1 is_open, 0 calls, 0 longest_wait;
 CREATE TABLE IF NOT EXISTS sale (id INTEGER PRIMARY KEY, item);
 CREATE TABLE IF NOT EXISTS delivery (key UNIQUE, amount);
+CREATE TABLE IF NOT EXISTS tag (id INTEGER PRIMARY KEY, name UNIQUE);
+CREATE TABLE IF NOT EXISTS chosen (tag REFERENCES tag, place);
 CREATE TABLE IF NOT EXISTS ticket (day UNIQUE, coupon);
 """
-TABLES = ("shop", "sale", "delivery", "ticket")
+TABLES = ("shop", "sale", "delivery", "tag", "chosen", "ticket")
 guard = threading.Lock()
 cache = {}
 # As a generator in memory may: the first process draws a blank for its second request, in each of its forks.
@@ -90,6 +92,19 @@ def edit_all(db, text):
     return link and rows(db, "UPDATE shop SET motto = 'new', link = ?", link)
 
 
+def choose(db, text):
+    """It makes its tags, and then replaces the chosen ones. The bug: it takes the latest tag for its own."""
+    names = text.split("-")
+    for name in names:
+        db.execute("INSERT OR IGNORE INTO tag (name) VALUES (?)", [name])
+    db.execute("BEGIN IMMEDIATE")
+    db.execute("DELETE FROM chosen")
+    for place, name in enumerate(names):
+        wanted = "id = (SELECT max(id) FROM tag) AND ? NOTNULL" if WAY == "guessing" and place else "name = ?"
+        db.execute(f"INSERT INTO chosen SELECT id, ? FROM tag WHERE {wanted}", [place, name])
+    return rows(db, "COMMIT")
+
+
 def share(db, text):
     link = secrets.token_hex(16)
     db.execute("UPDATE shop SET link = coalesce(link, ?)", [link])
@@ -122,7 +137,7 @@ def rename(db, text):
     return rows(db, "SELECT motto FROM shop")[0]
 
 
-ROUTES = {it.__name__: it for it in (buy, buy_in_turn, close, deliver, edit, edit_all, share, spin, sell, rename)}
+ROUTES = {it.__name__: it for it in (buy, buy_in_turn, choose, close, deliver, edit, edit_all, share, spin, sell, rename)}
 ROUTES["restock"] = lambda db, text: rows(db, "UPDATE shop SET stock = stock + 10")
 ROUTES["connect"] = lambda db, text: rows(db, "UPDATE shop SET link = ?", secrets.token_hex(16))
 ROUTES["rotate"] = lambda db, text: rows(db, "UPDATE shop SET link = ? WHERE link NOTNULL", secrets.token_hex(16))

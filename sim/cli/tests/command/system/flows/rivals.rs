@@ -61,6 +61,13 @@ fn an_old_token_that_is_written_back_is_no_chance() {
 }
 
 #[test]
+fn references_may_follow_rows_that_have_got_the_ids_of_each_other() {
+    let paths = ["/choose/red-blue", "/choose/pink-gray"];
+    assert!(!race(&paths, "sound", 0).contains("-damage"));
+    assert!(race(&paths, "guessing", 1).contains("`chosen.tag`"));
+}
+
+#[test]
 fn a_waiting_time_is_no_damage_whoever_wins_and_calls_for_no_retry() {
     for way in ["timing", "counting"] {
         let screen = race(&["/close", "/reopen", "/close/as-staff"], way, 0);
