@@ -137,7 +137,8 @@ def rename(db, text):
     return rows(db, "SELECT motto FROM shop")[0]
 
 
-ROUTES = {it.__name__: it for it in (buy, buy_in_turn, choose, close, deliver, edit, edit_all, share, spin, sell, rename)}
+ACTIONS = (buy, buy_in_turn, choose, close, deliver, edit, edit_all, share, spin, sell, rename)
+ROUTES = {action.__name__: action for action in ACTIONS}
 ROUTES["restock"] = lambda db, text: rows(db, "UPDATE shop SET stock = stock + 10")
 ROUTES["connect"] = lambda db, text: rows(db, "UPDATE shop SET link = ?", secrets.token_hex(16))
 ROUTES["rotate"] = lambda db, text: rows(db, "UPDATE shop SET link = ? WHERE link NOTNULL", secrets.token_hex(16))
