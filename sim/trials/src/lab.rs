@@ -207,8 +207,8 @@ pub trait Lab {
     /// The machine, the table and the column of each id that [`Self::burn_ids`] might not advance: the keys of
     /// SQLite, each `AUTO_INCREMENT`, and the columns of PostgreSQL whose sequences the account may not use.
     async fn declared_ids(&self) -> BTreeSet<(usize, String, String)>;
-    /// The machine of each foreign key of SQLite, with its table, its column, and the table that it refers to.
-    async fn foreign_keys(&self) -> BTreeSet<(usize, [String; 3])>;
+    /// The machine of each foreign key in the open stores, with its table, its column, and those that it refers to.
+    async fn foreign_keys(&self) -> BTreeSet<(usize, [String; 4])>;
     /// Advances the counters of ids in the open stores, as inserts do that are rolled back.
     async fn burn_ids(&self);
     /// Deletes keys or a file.

@@ -191,7 +191,7 @@ pub struct Rehearsal {
     /// As [`crate::Lab::declared_ids`].
     pub(crate) declared_ids: BTreeSet<(usize, String, String)>,
     /// As [`crate::Lab::foreign_keys`].
-    pub(crate) foreign_keys: BTreeSet<(usize, [String; 3])>,
+    pub(crate) foreign_keys: BTreeSet<(usize, [String; 4])>,
     pub(crate) second_user: Option<SecondUser>,
     /// The machines that the user's requests go to.
     pub(crate) fronts: BTreeSet<usize>,

@@ -1,7 +1,7 @@
 //! Reads every schema of MySQL or MariaDB that the user may see.
 
 use super::client::{Client, ColumnType, ResultSet};
-use crate::sql::dump::{Row, Sql, contents, pairs, selecting};
+use crate::sql::dump::{Row, Sql, contents, pairs, selecting, tuples};
 use crate::stores::table::{Contents, blob, text};
 use crate::stores::{ClientError, Dump, Reading, Wire};
 use crate::{Login, exact_json};
@@ -79,6 +79,15 @@ impl Dump for Server {
             "SELECT {NAME}, column_name FROM information_schema.columns WHERE {SCOPE} AND extra LIKE '%auto_increment%'"
         );
         Box::pin(async move { self.ask(&sql).await.map(pairs) })
+    }
+
+    fn foreign_keys(&mut self) -> Reading<'_, Vec<[String; 4]>> {
+        let target = NAME.replace("table_", "referenced_table_");
+        let sql = format!(
+            "SELECT {NAME}, column_name, {target}, referenced_column_name FROM information_schema.key_column_usage \
+             WHERE {SCOPE} AND referenced_table_name IS NOT NULL"
+        );
+        Box::pin(async move { self.ask(&sql).await.map(tuples) })
     }
 }
 

@@ -1,7 +1,7 @@
 //! Reads every schema of one database of PostgreSQL.
 
 use super::client::Client;
-use crate::sql::dump::{Row, Sql, contents, only_value, pairs, selecting, unexpected};
+use crate::sql::dump::{Row, Sql, contents, only_value, pairs, selecting, tuples, unexpected};
 use crate::stores::table::{Contents, blob, text};
 use crate::stores::{ClientError, Dump, Reading, Wire};
 use crate::{Login, exact_json};
@@ -29,6 +29,13 @@ const LOCKED_IDS: &str = "SELECT CASE nspname WHEN 'public' THEN '' ELSE nspname
     JOIN pg_class c ON c.oid = refobjid JOIN pg_namespace n ON n.oid = c.relnamespace \
     JOIN pg_attribute ON attrelid = c.oid AND attnum = refobjsubid \
     WHERE CASE s.relkind WHEN 'S' THEN NOT has_sequence_privilege(s.oid, 'USAGE, UPDATE') END";
+/// A key of several columns gives a row for each. Those that partitions inherit are left out.
+const FOREIGN_KEYS: &str = "WITH columns AS (SELECT attrelid, attnum, attname, \
+    CASE nspname WHEN 'public' THEN '' ELSE nspname || '.' END || relname AS name \
+    FROM pg_attribute JOIN pg_class c ON c.oid = attrelid JOIN pg_namespace n ON n.oid = relnamespace) \
+    SELECT f.name, f.attname, t.name, t.attname FROM pg_constraint, unnest(conkey, confkey) pair(own, other), columns f, columns t \
+    WHERE contype = 'f' AND conparentid = 0 \
+    AND (f.attrelid, f.attnum) = (conrelid, own) AND (t.attrelid, t.attnum) = (confrelid, other)";
 /// No query can call a trigger's function, and an immutable one of an extension in C only computes.
 const ROUTINES: &str = "SELECT 1 FROM pg_namespace n WHERE nspname NOT IN ('pg_catalog', 'information_schema') AND ( \
     EXISTS (SELECT 1 FROM pg_class WHERE relnamespace = n.oid AND relkind IN ('v', 'm', 'f')) OR \
@@ -75,6 +82,10 @@ impl Dump for Database {
 
     fn id_columns(&mut self) -> Reading<'_, Vec<(String, String)>> {
         Box::pin(async move { self.ask(LOCKED_IDS).await.map(pairs) })
+    }
+
+    fn foreign_keys(&mut self) -> Reading<'_, Vec<[String; 4]>> {
+        Box::pin(async move { self.ask(FOREIGN_KEYS).await.map(tuples) })
     }
 
     fn has_routines(&mut self) -> Reading<'_, bool> {

@@ -77,10 +77,13 @@ pub(crate) fn only_value(rows: Vec<Row>) -> Option<String> {
     rows.into_iter().flatten().next()?
 }
 
-/// The rows that have two values.
+/// The rows that have `N` values.
+pub(crate) fn tuples<const N: usize>(rows: Vec<Row>) -> Vec<[String; N]> {
+    rows.into_iter().filter_map(|row| row.into_iter().collect::<Option<Vec<_>>>()?.try_into().ok()).collect()
+}
+
 pub(crate) fn pairs(rows: Vec<Row>) -> Vec<(String, String)> {
-    let rows = rows.into_iter().filter_map(|row| <[_; 2]>::try_from(row).ok());
-    rows.filter_map(|[first, second]| first.zip(second)).collect()
+    tuples::<2>(rows).into_iter().map(Into::into).collect()
 }
 
 pub(crate) fn unexpected() -> ClientError {

@@ -12,6 +12,10 @@ const TABLES: &str = "SELECT name FROM pragma_table_list WHERE schema = 'main' A
 /// A primary key counts only if it is a single column.
 const IDS: &str = "SELECT min(name) FROM pragma_table_info(?1) WHERE pk HAVING count(*) = 1 \
     UNION SELECT \"from\" FROM pragma_foreign_key_list(?1)";
+/// A declaration may spell names in another case, and leave out the primary key that it refers to.
+const FOREIGN_KEYS: &str = "SELECT ?1, k.\"from\", t.name, c.name FROM pragma_foreign_key_list(?1) k \
+    JOIN sqlite_schema t ON t.type = 'table' AND t.name = k.\"table\" COLLATE NOCASE \
+    JOIN pragma_table_info(t.name) c ON coalesce(c.name = k.\"to\" COLLATE NOCASE, c.pk = k.seq + 1)";
 
 /// What SQLite would see after opening these files: with the log's commits, and with a hot journal rolled back.
 ///
@@ -35,7 +39,7 @@ pub fn id_columns(
     of_each_table(&image, |connection, name| names(connection, IDS, [&name]).map(|columns| (name, columns)))
 }
 
-/// Each foreign key of those [`tables`]: its table, its column, and the table that it refers to.
+/// Each foreign key of those [`tables`]: its table, its column, and those that it refers to.
 ///
 /// # Errors
 /// As [`tables`].
@@ -44,12 +48,11 @@ pub fn foreign_keys(
     database: &[u8],
     wal: Option<&[u8]>,
     journal: Option<&[u8]>,
-) -> Result<Vec<[String; 3]>, StoreError> {
+) -> Result<Vec<[String; 4]>, StoreError> {
     let image = recovered(database, wal.unwrap_or_default(), journal.unwrap_or_default())?;
     let of_one = |connection: &Connection, name: String| {
-        let mut keys =
-            connection.prepare("SELECT ?1, \"from\", \"table\" FROM pragma_foreign_key_list(?1)")?;
-        keys.query_map([name], |row| Ok([row.get(0)?, row.get(1)?, row.get(2)?]))?.collect()
+        let mut keys = connection.prepare(FOREIGN_KEYS)?;
+        keys.query_map([name], |row| Ok([row.get(0)?, row.get(1)?, row.get(2)?, row.get(3)?]))?.collect()
     };
     of_each_table::<Vec<_>>(&image, of_one).map(|tables| tables.concat())
 }

@@ -23,6 +23,11 @@ pub(crate) trait Dump: Send {
         Box::pin(async { Ok(Vec::new()) })
     }
 
+    /// The table and the column of each foreign key, and those that it refers to.
+    fn foreign_keys(&mut self) -> Reading<'_, Vec<[String; 4]>> {
+        Box::pin(async { Ok(Vec::new()) })
+    }
+
     /// Deletes the keys of a pattern, in a store that has keys.
     fn lose<'a>(&'a mut self, _pattern: &'a str) -> Reading<'a, ()> {
         Box::pin(async { Ok(()) })

@@ -102,6 +102,15 @@ impl Store {
         self.run(|dump| dump.id_columns()).await
     }
 
+    /// The table and the column of each foreign key, and those that it refers to.
+    ///
+    /// # Errors
+    /// If the server fails or refuses.
+    #[doc(hidden)]
+    pub async fn foreign_keys(&mut self) -> Result<Vec<[String; 4]>, StoreError> {
+        self.run(|dump| dump.foreign_keys()).await
+    }
+
     /// Deletes the keys of a pattern, as a cache may at any time. A store without keys loses nothing.
     ///
     /// # Errors

@@ -15,7 +15,6 @@ use crate::state::{Change, Table};
 use seedstorm_protocols::pattern::has_digit;
 use seedstorm_protocols::trace::Act;
 use std::collections::BTreeSet;
-use std::time::Duration;
 
 /// A program that draws one of two words agrees with itself over so many restarts once in 128 times.
 const MOST_RESTARTS: u64 = 7;
@@ -189,9 +188,7 @@ impl Judge<'_> {
         if damage.changes.is_empty() || self.setting.is_long() || !damage.changes.iter().all(is_in_times) {
             return Ok(false);
         }
-        let answers = || seen.answers.iter().chain(&seen.retries);
-        let (first_ns, last_ns) = (answers().map(|it| it.sent_ns).min(), answers().map(|it| it.at_ns).max());
-        let lateness = Duration::from_nanos(last_ns.unwrap_or(0).saturating_sub(first_ns.unwrap_or(0)));
+        let lateness = seen.duration();
         let late =
             self.see(&Scene::reference(&damage.order, Depth::Shown).varied(Variation::After(lateness)))?;
         Ok(!self.difference(seen, late, Depth::Shown)?.iter().any(is_shown))
@@ -220,7 +217,12 @@ impl Judge<'_> {
 
     /// Whether a `slow` run has one of the damaged values. A delay that lets a job or a callback overtake its request does
     /// the same damage however long it is, while a duration is another each time.
-    fn has_the_same_damage(&self, slow: Seen<'_>, usual: Seen<'_>, damage: &Damage) -> Asked<bool> {
+    pub(super) fn has_the_same_damage(
+        &self,
+        slow: Seen<'_>,
+        usual: Seen<'_>,
+        damage: &Damage,
+    ) -> Asked<bool> {
         let is_damaged = |it: &Change, own: &Change| {
             let value = |change: &'_ Change, column: &String| {
                 change.got.as_ref().and_then(|row| row.get(column).cloned())

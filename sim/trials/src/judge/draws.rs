@@ -137,11 +137,22 @@ impl Judge<'_> {
             if have_the_same_statuses([seen, again])
                 && work_of(seen) == work_of(again)
                 && self.nearest(again, (orders, Depth::Shown), &is_the_same)?.changes.is_empty()
+                && !self.returns_after_the_whole_visit(scene, damage, salt)?
             {
                 return Ok(true);
             }
         }
         Ok(false)
+    }
+
+    /// Whether the `damage` comes back after a restart if the user repeats their writes too. Those may warm a cache.
+    fn returns_after_the_whole_visit(&self, scene: &Scene, damage: &Damage, salt: u64) -> Asked<bool> {
+        let rehearsal = self.rehearsal();
+        if !rehearsal.repeatable_before(self.setting.step).into_iter().any(|step| rehearsal.writes(step)) {
+            return Ok(false);
+        }
+        let again = self.see(&after_another_visit(scene, salt))?;
+        self.has_the_same_damage(again, self.reference(&damage.order, Depth::Shown)?, damage)
     }
 
     /// Whether the small numbers that the reads show are totals, or can only count rows, since no stored value differs.

@@ -2,10 +2,10 @@
 
 use super::references::MaskSource;
 use super::{Asked, Damage, Judge, Seen};
-use crate::scene::{Depth, Order, Request, Scene};
-use crate::state::{Change, Guesses, Masks, Table};
+use crate::scene::{Depth, Order, Request, Scene, Variation};
+use crate::state::{Change, ForeignKeys, Guesses, Location, Masks, REPEATED, Table};
 use seedstorm_protocols::pattern::{MASK, has_digit};
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeSet;
 
 impl Judge<'_> {
     /// The runs that show which columns count the rows of a `request` of the `order`.
@@ -68,6 +68,20 @@ impl Judge<'_> {
         Ok(sources)
     }
 
+    /// The runs that show whether a count is a clock. There are none unless the `damage` is that two rows share its value.
+    pub(super) fn ticking(&self, damage: &Damage, depth: Depth) -> Asked<Vec<MaskSource>> {
+        let is_repeated = |change: &Change| change.is_only_in(|[got, _]| got == REPEATED);
+        let mut sources = Vec::new();
+        for (order, _) in damage.from_each.iter().filter(|(_, changes)| changes.iter().any(is_repeated)) {
+            let usual = self.reference(order, depth)?;
+            // By the last reply, the clock has ticked.
+            let lateness = usual.duration();
+            let later = self.see(&Scene::reference(order, depth).varied(Variation::After(lateness)))?;
+            sources.push(MaskSource::Later([usual.0, later.0]));
+        }
+        Ok(sources)
+    }
+
     /// Adds the values that point to other rows after a race than after the serial order that is `wanted`.
     pub(super) fn add_wrong_pointers(
         &self,
@@ -76,7 +90,11 @@ impl Judge<'_> {
         [got, wanted]: [Seen<'_>; 2],
     ) -> Asked<()> {
         let order = self.scene_of(wanted);
-        if !self.scene_of(got).is_a_race() || !order.is_a_reference() || order.requests.len() != 2 {
+        if !self.scene_of(got).is_a_race() || !order.is_a_reference() {
+            return Ok(());
+        }
+        masks.add_wrong_foreign_keys(changes, [&got.state, &wanted.state]);
+        if order.requests.len() != 2 {
             return Ok(());
         }
         let [own, usual] = [got, wanted].map(|run| masks.ids(&run.state));
@@ -97,10 +115,11 @@ impl Judge<'_> {
             .collect()
     }
 
-    pub(super) fn foreign_keys(&self) -> BTreeMap<(Table, String), Table> {
-        let key = |(machine, [table, column, target]): &(usize, [String; 3])| {
-            let stored = |name| Table::stored(&self.setting.machines[*machine], name);
-            ((stored(table), column.clone()), stored(target))
+    pub(super) fn foreign_keys(&self) -> ForeignKeys {
+        let key = |(machine, [table, column, target, key]): &(usize, [String; 4])| {
+            let stored =
+                |name| Location::new(&Table::stored(&self.setting.machines[*machine], name), String::new());
+            ((stored(table), column.clone()), (stored(target), key.clone()))
         };
         self.rehearsal().foreign_keys.iter().map(key).collect()
     }

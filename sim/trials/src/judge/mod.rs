@@ -429,8 +429,19 @@ impl<'a> Judge<'a> {
         let masks = self.masks(self.memory.depth)?;
         for (order, changes) in &first.from_each {
             let stored = Vec::from_iter(changes.iter().filter(|change| is_stored(change)));
-            if masks
-                .is_a_permutation(&stored, [&seen.state, &self.reference(order, self.memory.depth)?.state])
+            // A number that stays with its row when the requests change places was not handed out in turn.
+            let is_its_own = |change: &&Change| {
+                first.from_each.iter().any(|(other, changes)| {
+                    other.iter().rev().eq(order) && other != order && changes.contains(change)
+                })
+            };
+            let are_mixed_up =
+                stored.iter().all(|change| is_its_own(change) && masks.is_in_a_swap(change, &stored));
+            if !are_mixed_up
+                && masks.is_a_permutation(
+                    &stored,
+                    [&seen.state, &self.reference(order, self.memory.depth)?.state],
+                )
             {
                 return Ok(true);
             }

@@ -10,6 +10,7 @@ use std::cell::RefCell;
 use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Deref;
 use std::rc::Rc;
+use std::time::Duration;
 
 /// What has been seen so far.
 #[derive(Default)]
@@ -46,6 +47,8 @@ pub(super) enum MaskSource {
     /// A request once, and with a second one like it. If that does less, also after the other step of a race, and
     /// with that step in between.
     Counting([usize; 2], Option<[usize; 2]>),
+    /// Two runs of the same requests, of which the second begins later.
+    Later([usize; 2]),
     /// A request alone, a rival that deletes rows alone, and both in each order.
     Reusing([usize; 4]),
     /// A run whose reads were repeated.
@@ -63,6 +66,13 @@ pub(crate) struct Seen<'a>(pub(super) usize, &'a Observation);
 impl<'a> Seen<'a> {
     pub(crate) fn get(self) -> &'a Observation {
         self.1
+    }
+
+    /// From the first request to the last reply.
+    pub(super) fn duration(self) -> Duration {
+        let answers = || self.1.answers.iter().chain(&self.1.retries);
+        let first_ns = answers().map(|answer| answer.sent_ns).min().unwrap_or(0);
+        Duration::from_nanos(answers().map(|answer| answer.at_ns).max().unwrap_or(0).saturating_sub(first_ns))
     }
 }
 
@@ -173,6 +183,9 @@ impl<'a> Judge<'a> {
                 let with_a_rival =
                     with_a_rival.as_ref().map(|places| places.each_ref().map(|it| &seen(it).state));
                 masks.learn_counters([before, &seen(once).state, &seen(twice).state], with_a_rival, &given);
+            }
+            Some(MaskSource::Later(places)) => {
+                masks.learn_clocks(places.each_ref().map(|place| &seen(place).state))
             }
             Some(MaskSource::Reusing(places)) => {
                 masks.learn_reused_ids(places.each_ref().map(|place| &seen(place).state))
@@ -322,7 +335,8 @@ impl<'a> Judge<'a> {
             damage = self.nearest(got, allowed, counts)?;
         }
         if may_help && !damage.changes.is_empty() {
-            self.reusing(&damage, depth)?.into_iter().for_each(|source| self.learn(depth, source));
+            let sources = [self.reusing(&damage, depth)?, self.ticking(&damage, depth)?].concat();
+            sources.into_iter().for_each(|source| self.learn(depth, source));
             damage = self.nearest(got, allowed, counts)?;
         }
         Ok(damage)

@@ -26,6 +26,15 @@ pub(crate) fn split(value: &str) -> Option<(&str, u64)> {
     Some((prefix, text[prefix.len()..end].parse().ok()?))
 }
 
+/// Whether there are several values, which differ only in a last number that rises by one.
+pub(super) fn are_successive(values: &[String]) -> bool {
+    let Some(parts) = values.iter().map(|value| split(value)).collect::<Option<BTreeSet<_>>>() else {
+        return false;
+    };
+    let mut pairs = parts.iter().zip(parts.iter().skip(1));
+    parts.len() > 1 && pairs.all(|(one, next)| one.0 == next.0 && next.1 - one.1 == 1)
+}
+
 pub(super) fn summaries(state: &State, table: &Table) -> BTreeMap<Location, Summary> {
     let mut all = BTreeMap::<Location, Summary>::new();
     for (location, row) in state.flat(table) {

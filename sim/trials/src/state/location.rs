@@ -117,7 +117,7 @@ pub(crate) struct Location {
 }
 
 impl Location {
-    pub(super) fn new(table: &Table, list: String) -> Self {
+    pub(crate) fn new(table: &Table, list: String) -> Self {
         Location { table: table.clone(), list }
     }
 

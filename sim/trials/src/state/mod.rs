@@ -22,7 +22,7 @@ pub(crate) use change::{Change, is_empty_value};
 pub(crate) use counters::{SkippedIds, split as split_number};
 pub(crate) use location::{CALLS, Location, Source, Table};
 pub(crate) use masks::{
-    Deadline, Guesses, MISDIRECTED, Masks, Nominee, REPEATED, column_name, precision_s, touches,
+    Deadline, ForeignKeys, Guesses, MISDIRECTED, Masks, Nominee, REPEATED, column_name, precision_s, touches,
 };
 pub(crate) use rows::{Cells, Row, cells_of, count_results, count_rows, of_body};
 use serde::{Deserialize, Deserializer, Serialize, Serializer};

@@ -440,7 +440,7 @@ impl Lab for SimulatedLab<'_> {
         self.find_declared_ids().await
     }
 
-    async fn foreign_keys(&self) -> BTreeSet<(usize, [String; 3])> {
+    async fn foreign_keys(&self) -> BTreeSet<(usize, [String; 4])> {
         self.find_foreign_keys().await
     }
 

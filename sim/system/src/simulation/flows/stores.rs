@@ -211,12 +211,19 @@ impl SimulatedLab<'_> {
         all
     }
 
-    pub(super) async fn find_foreign_keys(&self) -> BTreeSet<(usize, [String; 3])> {
+    pub(super) async fn find_foreign_keys(&self) -> BTreeSet<(usize, [String; 4])> {
         let (files, mut all) = (self.stores.borrow().sqlite.clone(), BTreeSet::new());
         for file in &files {
             let keys = self.read_sqlite(file, sqlite::foreign_keys).await.unwrap_or_default();
             all.extend(keys.into_iter().map(|key| (file.0, key)));
         }
+        let mut servers = std::mem::take(&mut self.stores.borrow_mut().servers);
+        for server in &mut servers {
+            let keys =
+                self.with_store(server, |store| Box::pin(store.foreign_keys())).await.unwrap_or_default();
+            all.extend(keys.into_iter().map(|key| (server.0.machine, key)));
+        }
+        self.stores.borrow_mut().servers = servers;
         all
     }
 

@@ -1,8 +1,10 @@
 //! The masks of columns that count their rows, and what follows from ids that a request has used up.
 
-use super::{Mask, Masks, REPEATED};
+use super::pointers::Column;
+use super::{Mask, Masks, REPEATED, surplus};
 use crate::state::counters::{Counter, SkippedIds};
-use crate::state::shapes::steady;
+use crate::state::rows::flatten;
+use crate::state::shapes::{Shape, shape_of, steady};
 use crate::state::{Change, Location, Row, Source, State, Table, counters};
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -20,6 +22,15 @@ type Counts<'m> = BTreeMap<(&'m Location, &'m String), Vec<String>>;
 
 fn numbers<'v>(values: impl IntoIterator<Item = &'v String>) -> Vec<u64> {
     values.into_iter().filter_map(|value| Some(counters::split(value)?.1)).collect()
+}
+
+fn has_more_repetitions(own: &[String], usual: &[String]) -> bool {
+    BTreeSet::from_iter(own).len() < BTreeSet::from_iter(usual).len()
+}
+
+fn repeated(location: &Location, column: &str) -> Change {
+    let row = |words: &str| Some(Row::from([(column.to_owned(), words.to_owned())]));
+    Change::new(location, row(REPEATED), row("distinct"))
 }
 
 impl Masks {
@@ -51,6 +62,62 @@ impl Masks {
         for (location, column) in Vec::from_iter(moved.map(|(key, _)| (key.0.clone(), key.1.clone()))) {
             self.columns.entry(location).or_default().insert(column, Mask::Counted);
         }
+    }
+
+    /// From two runs that differ only in when they begin. A clock that ticks between two requests looks like a count, in
+    /// whatever format it is written, but no count moves with the time alone.
+    pub(crate) fn learn_clocks(&mut self, states: [&State; 2]) {
+        let [usual, later] = states.map(|state| {
+            let counts = self.counts(state).into_iter();
+            let counts = counts.map(|((location, column), own)| ((location.clone(), column.clone()), own));
+            BTreeMap::from_iter(counts.chain(self.tokens(state, states)))
+        });
+        for (key, own) in usual {
+            if (self.mask_of(&key).is_some() || counters::are_successive(&own))
+                && later
+                    .get(&key)
+                    .is_some_and(|other| other.len() == own.len() && numbers(other) != numbers(&own))
+            {
+                self.columns.entry(key.0).or_default().insert(key.1, Mask::New);
+            }
+        }
+    }
+
+    /// The new values of a `state` that only their shape masks as tokens, in the tables in which two `states` differ.
+    fn tokens(&self, state: &State, states: [&State; 2]) -> BTreeMap<Column, Vec<String>> {
+        let mut all = BTreeMap::<_, Vec<_>>::new();
+        let differs = |table: &&Table| {
+            table.source() != Source::Files && states[0].rows(table) != states[1].rows(table)
+        };
+        for table in state.tables().filter(differs) {
+            let [changed, _] = surplus([state.rows(table), self.before.rows(table)]);
+            for (list, row) in changed.into_iter().flat_map(|row| flatten(row)) {
+                let location = Location::new(table, list);
+                for (name, value) in row.into_iter().filter(|cell| self.is_new(&location, cell)) {
+                    if shape_of(&value, self.now_s, &self.sent) == Some(Shape::Token) {
+                        all.entry((location.clone(), name)).or_default().push(value);
+                    }
+                }
+            }
+        }
+        all.retain(|column, _| self.mask_of(column).is_none() && self.is_compared(column));
+        all.values_mut().for_each(|values| values.sort());
+        all
+    }
+
+    /// A long serial number looks like a token, but no tokens follow each other. This finds those that two rows share.
+    fn repeated_serial_numbers(&self, states: [&State; 2]) -> Vec<Change> {
+        let mut wanted = self.tokens(states[1], states);
+        wanted.retain(|_, values| counters::are_successive(values));
+        let got = if wanted.is_empty() { BTreeMap::new() } else { self.tokens(states[0], states) };
+        let is_repeated = |(column, usual): &(Column, Vec<String>)| {
+            got.get(column).is_some_and(|own| own.len() == usual.len() && has_more_repetitions(own, usual))
+        };
+        wanted
+            .into_iter()
+            .filter(is_repeated)
+            .map(|((location, name), _)| repeated(&location, &name))
+            .collect()
     }
 
     pub(super) fn counted_columns(&self) -> impl Iterator<Item = (&Location, &String)> {
@@ -135,15 +202,15 @@ impl Masks {
         guesses: &Guesses<'_>,
     ) {
         let ([got, wanted], mut renumbering) = (states.map(|it| self.counts(it)), BTreeSet::new());
-        let (mut found, mut quantities) = (Vec::new(), Vec::new());
+        let (mut found, mut quantities) = (self.repeated_serial_numbers(states), Vec::new());
         let refuted = self.refuted_guesses([&got, &wanted], changes, guesses);
         for (key @ (location, column), own) in &got {
             let Some(usual) = wanted.get(key).filter(|it| it.len() == own.len() && *it != own) else {
                 continue;
             };
             let row = |value: &str| Some(Row::from([((*column).clone(), value.to_owned())]));
-            if BTreeSet::from_iter(own).len() < BTreeSet::from_iter(usual).len() {
-                found.push(Change::new(location, row(REPEATED), row("distinct")));
+            if has_more_repetitions(own, usual) {
+                found.push(repeated(location, column));
                 continue;
             }
             for (own, usual) in own.iter().zip(usual).filter(|(own, usual)| own != usual) {

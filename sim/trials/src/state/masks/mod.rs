@@ -2,6 +2,7 @@
 
 mod counts;
 mod deadlines;
+mod foreign_keys;
 mod order;
 mod pointers;
 mod reuse;
@@ -14,6 +15,7 @@ use super::{Location, Source, State, Table};
 use crate::rehearsal::Touch;
 pub(crate) use counts::Guesses;
 pub(crate) use deadlines::{Deadline, precision_s};
+pub(crate) use foreign_keys::ForeignKeys;
 use order::ORDER;
 pub(crate) use pointers::MISDIRECTED;
 use seedstorm_protocols::exact_json;
@@ -108,8 +110,7 @@ pub(crate) struct Masks {
     columns: BTreeMap<Location, BTreeMap<String, Mask>>,
     /// The columns that their store declares as ids.
     pub(crate) declared_ids: Rc<BTreeSet<(Table, String)>>,
-    /// The table that each declared foreign key refers to.
-    pub(crate) foreign_keys: Rc<BTreeMap<(Table, String), Table>>,
+    pub(crate) foreign_keys: Rc<ForeignKeys>,
     /// The id that a new row gets with and without the deletion of another, in each column that has it.
     reused: BTreeMap<Location, BTreeSet<(String, String)>>,
     /// Reference runs disagree on how many rows these have.

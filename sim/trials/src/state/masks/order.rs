@@ -10,10 +10,19 @@ pub(super) const ORDER: &str = "(order)";
 
 impl Masks {
     /// Whether the `changes` say only that new rows have got each other's numbers, as those of interleaved requests do.
-    /// What refers to those rows in the two `states` may have followed them.
+    /// The foreign keys in the two `states` must have followed those rows.
     pub(crate) fn is_a_permutation(&self, changes: &[&Change], states: [&State; 2]) -> bool {
-        let is_permuted = |location: &Location, column: &String| {
-            let own = changes.iter().filter(|change| change.location == *location);
+        let links = self.links(states);
+        let is_explained =
+            |change: &&Change| self.is_in_a_swap(change, changes) || self.is_renumbered(change, &links);
+        !changes.is_empty() && links.misdirected.is_empty() && changes.iter().all(is_explained)
+    }
+
+    /// Whether a `change` and `all` others in its location are only in one column, whose new numbers have changed places.
+    pub(crate) fn is_in_a_swap(&self, change: &Change, all: &[&Change]) -> bool {
+        let location = &change.location;
+        let is_permuted = |column: &String| {
+            let own = all.iter().filter(|other| other.location == *location);
             let (mut numbers, mut rests) = ([Vec::new(), Vec::new()], [Vec::new(), Vec::new()]);
             for (side, row) in own.flat_map(|change| [(0, &change.got), (1, &change.wanted)]) {
                 let mut rest = row.clone().unwrap_or_default();
@@ -25,13 +34,7 @@ impl Masks {
             }
             surplus(numbers).concat().is_empty() && surplus(rests).concat().is_empty()
         };
-        let has_such_a_column = |change: &&Change| {
-            change.got.iter().flat_map(Row::keys).any(|column| is_permuted(&change.location, column))
-        };
-        !changes.is_empty()
-            && changes
-                .iter()
-                .all(|change| has_such_a_column(change) || self.follows_swapped_ids(change, states))
+        change.got.iter().flat_map(Row::keys).any(is_permuted)
     }
 
     /// The entries of each list in a stored row or a reply, in their order.

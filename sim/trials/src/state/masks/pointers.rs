@@ -1,9 +1,9 @@
 //! The ids of new rows are masked, but a value that refers to one of them still has to point to the same row.
 //!
-//! Where all tables count from 1, most ids equal each other by chance. So a number is suspected only if it is a foreign
-//! key of SQLite, if it follows its row when the two requests of a race change places, or if two rows share it, as no
-//! ids do. A rank or a version may do that too. So unless the number is proven to be a pointer, only a read that
-//! follows it can show damage.
+//! This is for those that no store declares as foreign keys. Where all tables count from 1, most ids equal each other by
+//! chance. So a number is suspected only if it follows its row when the two requests of a race change places, or if two
+//! rows share it, as no ids do. A rank or a version may do that too. So unless the number is proven to be a pointer, only a
+//! read that follows it can show damage.
 
 use super::{Mask, Masks, surplus};
 use crate::state::rows::flatten;
@@ -14,13 +14,21 @@ use std::collections::{BTreeMap, BTreeSet};
 /// In place of a masked value that refers to the wrong row.
 pub(crate) const MISDIRECTED: &str = "the id of another row";
 
-type Column = (Location, String);
+pub(crate) type Column = (Location, String);
 
 /// Masked rows, each with how many values point to it.
 type Targets<'r> = Vec<(&'r Row, usize)>;
 
 fn are_tokens(values: &[String]) -> bool {
     values.iter().all(|value| value.parse::<u64>().is_err())
+}
+
+/// Says that a column points to the wrong row, unless its rows differ anyway.
+pub(super) fn add_misdirected(changes: &mut Vec<Change>, (location, column): &Column) {
+    if changes.iter().all(|change| change.location != *location) {
+        let row = |words: &str| Some(Row::from([(column.clone(), words.to_owned())]));
+        changes.push(Change::new(location, row(MISDIRECTED), row("the id of its own row")));
+    }
 }
 
 /// What the new and changed rows of a state have in them.
@@ -62,6 +70,14 @@ impl Ids {
             && own.iter().map(|it| it.0).eq(usual.iter().map(|it| it.0))
     }
 
+    /// The columns of reads that have the values of a `stored` one, both here and in the `wanted` state.
+    pub(super) fn shown_like(&self, wanted: &Ids, stored: &Column) -> impl Iterator<Item = &Column> {
+        self.values.keys().filter(move |column| {
+            column.0.source().is_shown()
+                && [self, wanted].iter().all(|ids| ids.values.get(*column) == ids.values.get(stored))
+        })
+    }
+
     /// Whether it is worth the run of the other order to tell pointers from chance.
     pub(crate) fn may_point_elsewhere(&self, wanted: &Ids) -> bool {
         let mut stored = self.values.keys().filter(|(location, _)| location.source() == Source::Store);
@@ -100,48 +116,15 @@ impl Masks {
         ids
     }
 
-    /// The pairs of declared ids that new rows have got from each other: that of a row in the first state, and in the second.
-    fn swapped_ids(&self, states: [&State; 2]) -> BTreeSet<[String; 2]> {
-        let mut pairs = BTreeSet::new();
-        for (table, column) in self.declared_ids.iter() {
-            let [own, usual] = states.map(|state| {
-                let [changed, _] = surplus([state.rows(table), self.before.rows(table)]);
-                let rows = changed.into_iter().flat_map(|row| flatten(row)).filter_map(|(list, mut row)| {
-                    let id = row.remove(column)?;
-                    Some((self.masked(&Location::new(table, list), row), id))
-                });
-                BTreeMap::from_iter(rows)
-            });
-            if own.keys().eq(usual.keys())
-                && BTreeSet::from_iter(own.values()) == BTreeSet::from_iter(usual.values())
-            {
-                pairs.extend(own.into_values().zip(usual.into_values()).map(<[_; 2]>::from));
-            }
-        }
-        pairs
-    }
-
-    /// Whether a `change` is only in declared ids, which follow rows that have got each other's ids.
-    pub(super) fn follows_swapped_ids(&self, change: &Change, states: [&State; 2]) -> bool {
-        change.columns().into_iter().all(|column| self.is_declared_an_id(&change.location, column))
-            && change.is_only_in(|values| self.swapped_ids(states).contains(&values.map(str::to_owned)))
-    }
-
-    fn mask_of(&self, (location, column): &Column) -> Option<Mask> {
+    pub(super) fn mask_of(&self, (location, column): &Column) -> Option<Mask> {
         self.columns.get(location)?.get(column).copied()
-    }
-
-    fn is_declared_to_point(&self, (location, column): &Column, (place, key): &Column) -> bool {
-        self.foreign_keys.get(&(location.table.clone(), column.clone())) == Some(&place.table)
-            && self.is_declared_an_id(place, key)
-            && !self.foreign_keys.contains_key(&(place.table.clone(), key.clone()))
     }
 
     fn has_moved(&self, (location, column): &Column) -> bool {
         self.is_noise(location, column)
     }
 
-    fn is_compared(&self, column @ (location, name): &Column) -> bool {
+    pub(super) fn is_compared(&self, column @ (location, name): &Column) -> bool {
         self.mask_of(column) != Some(Mask::Whole)
             && !self.is_ignored(location, name)
             && !self.unchecked.contains(location)
@@ -149,18 +132,9 @@ impl Masks {
 
     /// The columns that point to the rows of a `key` in the `wanted` order and in the `reversed` one.
     fn pointers_to<'i>(&self, key: &Column, [got, wanted, reversed]: [&'i Ids; 3]) -> Vec<&'i Column> {
-        let declared =
-            Vec::from_iter(wanted.values.keys().filter(|column| self.is_declared_to_point(column, key)));
-        // A read shows a foreign key if it has the same values in both runs.
-        let shows_one = |column: &Column| {
-            let has_its_values = |own: &&Column| {
-                [got, wanted].iter().all(|ids| ids.values.get(*own) == ids.values.get(column))
-            };
-            column.0.source().is_shown() && declared.iter().any(has_its_values)
-        };
         let is_a_pointer = |(column, values): &(&Column, &Vec<String>)| {
             let Some(targets) = wanted.targets([*column], key) else { return false };
-            if are_tokens(values) || declared.contains(column) || shows_one(column) {
+            if are_tokens(values) {
                 return true;
             }
             let distinct = |values: &[String]| BTreeSet::from_iter(values).len();
@@ -197,11 +171,8 @@ impl Masks {
                     && got.point_elsewhere(wanted, &[pointer], key);
             }
         }
-        for ((location, column), _) in is_wrong.into_iter().filter(|(_, is_wrong)| *is_wrong) {
-            if changes.iter().all(|change| change.location != *location) {
-                let row = |words: &str| Some(Row::from([(column.clone(), words.to_owned())]));
-                changes.push(Change::new(location, row(MISDIRECTED), row("the id of its own row")));
-            }
+        for (pointer, _) in is_wrong.into_iter().filter(|(_, is_wrong)| *is_wrong) {
+            add_misdirected(changes, pointer);
         }
     }
 }

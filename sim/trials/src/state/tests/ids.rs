@@ -118,7 +118,7 @@ fn a_skipped_id_does_not_explain_places_that_have_moved_twice() {
 }
 
 /// Each table has its name and its rows.
-fn tables(all: &[(&str, Value)]) -> State {
+pub(super) fn tables(all: &[(&str, Value)]) -> State {
     let mut state = State::default();
     for (name, rows) in all {
         state.add(Table::stored("db", name), rows.as_array().unwrap().iter().map(Value::to_string));
@@ -126,7 +126,7 @@ fn tables(all: &[(&str, Value)]) -> State {
     state
 }
 
-fn places(changes: &[Change]) -> Vec<String> {
+pub(super) fn places(changes: &[Change]) -> Vec<String> {
     let columns = |change: &Change| Vec::from_iter(change.columns().into_iter().cloned()).join(" ");
     changes.iter().map(|change| format!("{} {}", change.location, columns(change))).collect()
 }
@@ -171,25 +171,27 @@ fn a_guessed_id_may_differ_after_a_success_only_if_another_table_bears_that_out(
 }
 
 #[test]
-fn declared_ids_may_follow_rows_that_have_swapped_theirs_and_no_other_number_may() {
-    let state = |[red, blue]: [u32; 2], link: Value| {
-        let tags = json!([{ "id": red, "name": "red" }, { "id": blue, "name": "blue" }]);
-        tables(&[("tags", tags), ("links", json!([link]))])
-    };
-    let mut masks = Masks::new(&State::default(), NOW_MS);
-    let declared =
-        [("tags", "id"), ("links", "tag")].map(|(table, id)| (Table::stored("db", table), id.to_owned()));
-    masks.declared_ids = BTreeSet::from(declared).into();
-    let usual = state([1, 2], json!({ "tag": 1, "count": 1 }));
-    let is_harmless = |ids, link| {
-        let got = state(ids, link);
-        let mut changes = masks.difference(&got, &usual);
-        changes.retain(|change| change.location.table == Table::stored("db", "links"));
-        masks.is_a_permutation(&Vec::from_iter(&changes), [&got, &usual])
-    };
-    assert!(is_harmless([2, 1], json!({ "tag": 2, "count": 1 })));
-    assert!(!is_harmless([1, 2], json!({ "tag": 2, "count": 1 })));
-    assert!(!is_harmless([2, 1], json!({ "tag": 2, "count": 2 })));
+fn a_count_that_moves_with_the_time_is_a_clock_and_may_repeat() {
+    let stamps = |seconds: [u32; 2]| seconds.map(|second| json!({ "made": format!("12.00.{second}") }));
+    for (later, is_a_clock) in [([11, 12], true), ([11, 11], true), ([10, 11], false)] {
+        let (mut masks, usual) = (counting(stamps([10, 11])), table(&stamps([10, 11])));
+        masks.learn_clocks([&usual, &table(&stamps(later))]);
+        assert_eq!(masks.difference(&table(&stamps([10, 10])), &usual).is_empty(), is_a_clock, "{later:?}");
+    }
+}
+
+#[test]
+fn two_rows_must_not_share_a_serial_number_that_looks_like_a_token() {
+    let masks = Masks::new(&State::default(), NOW_MS);
+    let state = |numbers: [&str; 2]| table(&numbers.map(|number| json!({ "number": number })));
+    for ([first, second], is_serial) in [
+        (["INV-202701090001", "INV-202701090002"], true),
+        (["7F3A9C01B0000009", "7F3A9C01B0000010"], true),
+        (["INV-584930271846", "INV-930571648203"], false),
+    ] {
+        let changes = masks.difference(&state([first, first]), &state([first, second]));
+        assert_eq!(places(&changes), Vec::from_iter(is_serial.then_some("db: t number")), "{first}");
+    }
 }
 
 #[test]

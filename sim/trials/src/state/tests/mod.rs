@@ -1,5 +1,6 @@
 //! Which states count as the same.
 
+mod foreign_keys;
 mod ids;
 
 use super::{Masks, State, Table, of_body};

@@ -13,14 +13,15 @@ from http.server import BaseHTTPRequestHandler, HTTPServer, ThreadingHTTPServer
 from socketserver import ForkingMixIn
 
 WAY = sys.argv[1]
-SCHEMA = """
+SCHEMA = f"""
 PRAGMA journal_mode = WAL;
 CREATE TABLE IF NOT EXISTS shop AS SELECT 50 stock, '' motto, NULL link, 1 is_open, 0 calls, 0 longest_wait;
 CREATE TABLE IF NOT EXISTS sale (id INTEGER PRIMARY KEY, item);
 CREATE TABLE IF NOT EXISTS delivery (key UNIQUE, amount);
-CREATE TABLE IF NOT EXISTS tag (id INTEGER PRIMARY KEY, name UNIQUE);
-CREATE TABLE IF NOT EXISTS chosen (tag REFERENCES tag, place);
+CREATE TABLE IF NOT EXISTS tag (id INTEGER PRIMARY KEY {"AUTOINCREMENT" if "gaps" in WAY else ""}, name UNIQUE);
+CREATE TABLE IF NOT EXISTS chosen (tag REFERENCES Tag, place);
 CREATE TABLE IF NOT EXISTS ticket (day UNIQUE, coupon);
+CREATE TABLE IF NOT EXISTS view (page);
 """
 TABLES = ("shop", "sale", "delivery", "tag", "chosen", "ticket")
 guard = threading.Lock()
@@ -105,6 +106,35 @@ def choose(db, text):
     return rows(db, "COMMIT")
 
 
+def claim(db, name):
+    """The bug: it takes the oldest tag that nobody has chosen for its own."""
+    db.execute("INSERT OR IGNORE INTO tag (name) VALUES (?)", [name])
+    free = "SELECT id, ?1 FROM tag WHERE id NOT IN (SELECT tag FROM chosen) AND (name = ?1 OR ?2) ORDER BY id LIMIT 1"
+    return rows(db, f"INSERT INTO chosen {free}", name, WAY == "oldest")
+
+
+def weigh(db, amount):
+    """The bug: it takes the oldest parcel that has no label for its own."""
+    own = db.execute("INSERT INTO delivery (amount) VALUES (?)", [int(amount)]).lastrowid
+    oldest = "(SELECT min(rowid) FROM delivery WHERE key ISNULL)" if WAY == "oldest" else own
+    return rows(db, f"UPDATE OR IGNORE delivery SET key = ? WHERE rowid = {oldest}", f"{amount} kg")
+
+
+def open_form(db, text):
+    db.execute("INSERT INTO view VALUES ('form')")
+    cache.update(rows(db, "SELECT link FROM shop")[0])
+    return []
+
+
+def stamp(db, text):
+    """Two requests in turn get different seconds. The bug: a format with a count, which is read too early."""
+    count = rows(db, "SELECT count(*) + 1 number FROM delivery")[0]["number"]
+    mark = time.strftime(WAY.format(count))
+    db.execute("INSERT INTO delivery VALUES (NULL, ?)", [mark])
+    time.sleep(1)
+    return []
+
+
 def share(db, text):
     link = secrets.token_hex(16)
     db.execute("UPDATE shop SET link = coalesce(link, ?)", [link])
@@ -137,7 +167,8 @@ def rename(db, text):
     return rows(db, "SELECT motto FROM shop")[0]
 
 
-ACTIONS = (buy, buy_in_turn, choose, close, deliver, edit, edit_all, share, spin, sell, rename)
+ACTIONS = [buy, buy_in_turn, choose, claim, close, deliver, edit, edit_all, open_form]
+ACTIONS += [rename, sell, share, spin, stamp, weigh]
 ROUTES = {action.__name__: action for action in ACTIONS}
 ROUTES["restock"] = lambda db, text: rows(db, "UPDATE shop SET stock = stock + 10")
 ROUTES["connect"] = lambda db, text: rows(db, "UPDATE shop SET link = ?", secrets.token_hex(16))

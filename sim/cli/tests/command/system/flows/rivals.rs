@@ -53,6 +53,7 @@ fn a_total_that_looks_drawn_with_one_key_is_still_checked_with_two() {
 fn a_race_that_needs_a_warm_cache_is_no_chance() {
     let steps = format!("[[flow.step]]\npath = '/form'\n{}{READ}", posts(&["/edit", "/share"]));
     assert!(visit(&steps, "cached", 1).contains("`shop.link` at null"));
+    assert!(race(&["/open_form", "/edit", "/share"], "cached", 1).contains("`shop.link` at null"));
 }
 
 #[test]
@@ -65,6 +66,35 @@ fn references_may_follow_rows_that_have_got_the_ids_of_each_other() {
     let paths = ["/choose/red-blue", "/choose/pink-gray"];
     assert!(!race(&paths, "sound", 0).contains("-damage"));
     assert!(race(&paths, "guessing", 1).contains("`chosen.tag`"));
+}
+
+#[test]
+fn references_may_follow_rows_whose_ids_have_gaps() {
+    assert!(!race(&["/choose/red-blue", "/choose/red-gray"], "with gaps", 0).contains("-damage"));
+}
+
+#[test]
+fn two_references_must_not_point_to_the_rows_of_each_other() {
+    let paths = ["/claim/red", "/claim/blue"];
+    assert!(!race(&paths, "sound", 0).contains("-damage"));
+    assert!(race(&paths, "oldest", 1).contains("`chosen.tag`"));
+}
+
+#[test]
+fn two_rows_may_share_the_reading_of_a_clock_in_any_format_but_no_count() {
+    for format in ["%H.%M.%S", "backup-%Y%m%d%H%M%S"] {
+        assert!(!race(&["/stamp"], format, 0).contains("-damage"), "{format}");
+    }
+    for format in ["N-{}", "INV-%Y%m%d{:04}"] {
+        assert!(race(&["/stamp"], format, 1).contains("`delivery.amount`"), "{format}");
+    }
+}
+
+#[test]
+fn new_rows_must_not_swap_numbers_that_their_requests_have_brought() {
+    let paths = ["/weigh/12", "/weigh/47"];
+    assert!(!race(&paths, "sound", 0).contains("-damage"));
+    assert!(race(&paths, "oldest", 1).contains("`delivery."));
 }
 
 #[test]

@@ -1,0 +1,106 @@
+//! Declared foreign keys count by the rows that they join.
+
+use super::NOW_MS;
+use super::ids::{places, tables};
+use crate::state::{ForeignKeys, Location, Masks, State, Table};
+use serde_json::{Value, json};
+
+/// Lines refer to orders, orders to customers, and the entries of a log to each other.
+fn masks() -> Masks {
+    let column =
+        |table, name: &str| (Location::new(&Table::stored("db", table), String::new()), name.to_owned());
+    let keys =
+        [("lines", "order", "orders"), ("orders", "customer", "customers"), ("log", "previous", "log")];
+    let mut masks = Masks::new(&State::default(), NOW_MS);
+    masks.foreign_keys =
+        ForeignKeys::from(keys.map(|(table, name, target)| (column(table, name), column(target, "id"))))
+            .into();
+    masks
+}
+
+/// Each array has an id for Ann, and one for Bob. Only their customers tell the two orders apart.
+fn shop(customers: [u32; 2], orders: [u32; 2], lines: [u32; 2]) -> State {
+    let both = |row: &dyn Fn(usize) -> Value| json!([row(0), row(1)]);
+    let (names, items) = (["Ann", "Bob"], ["pen", "lamp"]);
+    tables(&[
+        ("customers", both(&|who| json!({ "id": customers[who], "name": names[who] }))),
+        ("orders", both(&|who| json!({ "id": orders[who], "customer": customers[who] }))),
+        ("lines", both(&|who| json!({ "order": lines[who], "item": items[who] }))),
+    ])
+}
+
+fn is_harmless(states: [&State; 2]) -> bool {
+    masks().is_a_permutation(&Vec::from_iter(&masks().difference(states[0], states[1])), states)
+}
+
+/// As if masks had hidden all other differences.
+fn misdirected(states: [&State; 2]) -> Vec<String> {
+    let mut changes = Vec::new();
+    masks().add_wrong_foreign_keys(&mut changes, states);
+    places(&changes)
+}
+
+#[test]
+fn rows_may_get_any_ids_if_their_foreign_keys_follow() {
+    let usual = shop([1, 2], [1, 2], [1, 2]);
+    for (customers, orders) in [([2, 1], [1, 2]), ([1, 2], [2, 1]), ([2, 3], [7, 1]), ([3, 1], [2, 3])] {
+        let got = shop(customers, orders, orders);
+        assert!(is_harmless([&got, &usual]), "{customers:?} {orders:?}");
+        assert_eq!(misdirected([&got, &usual]), [""; 0]);
+    }
+}
+
+#[test]
+fn a_foreign_key_that_is_crossed_shared_or_left_behind_is_named() {
+    let usual = shop([1, 2], [1, 2], [1, 2]);
+    for (orders, lines) in [([1, 2], [2, 1]), ([1, 2], [2, 2]), ([2, 1], [1, 2]), ([4, 5], [5, 4])] {
+        let got = shop([1, 2], orders, lines);
+        assert!(!is_harmless([&got, &usual]), "{orders:?} {lines:?}");
+        assert!(misdirected([&got, &usual]).contains(&"db: lines order".to_owned()), "{orders:?} {lines:?}");
+    }
+}
+
+#[test]
+fn no_other_number_may_follow_the_ids() {
+    let state = |[ann, bob]: [u32; 2], count: u32| {
+        let orders = json!([{ "id": ann, "name": "Ann" }, { "id": bob, "name": "Bob" }]);
+        tables(&[("orders", orders), ("lines", json!([{ "order": ann, "count": count }]))])
+    };
+    assert!(is_harmless([&state([2, 1], 1), &state([1, 2], 1)]));
+    assert!(!is_harmless([&state([2, 1], 2), &state([1, 2], 1)]));
+}
+
+#[test]
+fn the_entries_of_a_chain_may_interleave_and_those_of_a_tree_may_not_change_parents() {
+    let log = |texts: [&str; 4], previous: [Option<u32>; 4]| {
+        let entry =
+            |place: usize| json!({ "id": place + 1, "text": texts[place], "previous": previous[place] });
+        tables(&[("log", Value::from_iter((0..4).map(entry)))])
+    };
+    let (in_turn, interleaved) = (["a", "a+", "b", "b+"], ["a", "b", "a+", "b+"]);
+    let (chain, trees) = ([None, Some(1), Some(2), Some(3)], [None, Some(1), None, Some(3)]);
+    assert!(is_harmless([&log(interleaved, chain), &log(in_turn, chain)]));
+    assert_eq!(misdirected([&log(interleaved, chain), &log(in_turn, chain)]), [""; 0]);
+    assert_eq!(
+        misdirected([&log(in_turn, [None, Some(1), Some(1), Some(3)]), &log(in_turn, chain)]),
+        ["db: log previous"]
+    );
+    assert_eq!(
+        misdirected([&log(interleaved, [None, None, Some(2), Some(3)]), &log(in_turn, trees)]),
+        ["db: log previous"]
+    );
+}
+
+#[test]
+fn a_read_shows_a_crossed_key_only_if_it_has_that_key() {
+    let read = |lines: [u32; 2]| {
+        let mut state = shop([1, 2], [1, 2], lines);
+        let items = json!([{ "of": lines[0], "item": "pen" }, { "of": lines[1], "item": "lamp" }]);
+        let orders = json!([{ "id": 1, "name": "Ann" }, { "id": 2, "name": "Bob" }]);
+        state.add(Table::read("GET /"), [json!({ "items": items, "orders": orders }).to_string()]);
+        state
+    };
+    let mut shown = misdirected([&read([2, 1]), &read([1, 2])]);
+    shown.retain(|place| place.starts_with("GET"));
+    assert_eq!(shown, ["GET / items[] of"]);
+}
