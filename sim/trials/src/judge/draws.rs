@@ -99,9 +99,9 @@ impl Judge<'_> {
         orders: &[Order],
         damage: Damage,
     ) -> Asked<Damage> {
-        let is_new_for_old =
-            |change: &Change| change.is_only_in(|[got, old]| got == MASK && !is_empty_value(old));
-        let Some(restarted) = restarted.filter(|_| damage.changes.iter().any(is_new_for_old)) else {
+        let is_new_for_old = |[got, old]: [&str; 2]| got == MASK && !is_empty_value(old);
+        let may_help = damage.changes.iter().any(|change| change.is_partly_in(is_new_for_old));
+        let Some(restarted) = restarted.filter(|_| may_help) else {
             return Ok(damage);
         };
         let (masks, usual) = (self.masks(Depth::Shown)?, self.reference(&damage.order, Depth::Shown)?);
@@ -109,7 +109,8 @@ impl Judge<'_> {
         if !have_the_same_statuses([usual, restarted]) || self.lacks_its_effect([usual, restarted])? {
             return Ok(damage);
         }
-        for change in self.difference(restarted, usual, Depth::Shown)?.into_iter().filter(is_new_for_old) {
+        let changes = self.difference(restarted, usual, Depth::Shown)?;
+        for change in changes.into_iter().filter(|change| change.is_only_in(is_new_for_old)) {
             for column in
                 change.columns().into_iter().filter(|column| masks.is_noise(&change.location, column))
             {

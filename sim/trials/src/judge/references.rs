@@ -321,9 +321,10 @@ impl<'a> Judge<'a> {
             }
         }
         // Which row a value points to can be compared with the other order only once the ids of that row are known.
-        let is_in_numbers = |it: &Change| {
-            it.is_only_in(|values| values[0] == MISDIRECTED || values.into_iter().all(has_digit))
-        };
+        let are_numbers = |values: [&str; 2]| values[0] == MISDIRECTED || values.into_iter().all(has_digit);
+        // The rest of a row may yet turn out to be noise, which only the experiments on the reads would show.
+        let is_in_numbers =
+            |it: &Change| it.is_only_in(are_numbers) || depth > Depth::Stored && it.is_partly_in(are_numbers);
         let numbered = damage.from_each.iter().find(|(_, changes)| changes.iter().any(is_in_numbers));
         let may_help =
             !damage.changes.is_empty() && (depth > Depth::Stored || !self.is_beyond_masks(&damage));

@@ -32,6 +32,11 @@ impl Change {
             .all(|it| got.get(it).zip(wanted.get(it)).is_some_and(|(one, other)| holds([one, other])))
     }
 
+    /// Whether `holds` for the two values of any column that differs. The others may be harmless for another reason.
+    pub(crate) fn is_partly_in(&self, holds: impl Fn([&str; 2]) -> bool) -> bool {
+        self.is_in_values() && !self.is_only_in(|values| !holds(values))
+    }
+
     /// Whether both states have the row, with the same columns.
     pub(crate) fn is_in_values(&self) -> bool {
         self.is_only_in(|_| true)
