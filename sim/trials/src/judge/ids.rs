@@ -1,7 +1,7 @@
 //! The experiments on the ids of new rows: which columns count, which ids are used again, and what points to them.
 
 use super::references::MaskSource;
-use super::{Asked, Damage, Judge, Seen};
+use super::{Asked, Damage, Judge, Seen, is_stored};
 use crate::scene::{Depth, Order, Request, Scene, Variation};
 use crate::state::{Change, ForeignKeys, Guesses, Location, Masks, REPEATED, Table};
 use seedstorm_protocols::pattern::{MASK, has_digit};
@@ -104,6 +104,35 @@ impl Judge<'_> {
             masks.add_wrong_pointers(changes, [&own, &usual, &reversed]);
         }
         Ok(())
+    }
+
+    /// Whether new rows have only got each other's ids in the `first` damage. They are then listed in another order, which
+    /// may change the values that are `shown`: a binary reply, or the entry that a link leads to.
+    pub(super) fn has_only_other_ids(&self, seen: Seen<'_>, first: &Damage, shown: &Damage) -> Asked<bool> {
+        if !self.is_all_stored() || !shown.changes.iter().all(Change::is_in_values) {
+            return Ok(false);
+        }
+        let masks = self.masks(self.memory.depth)?;
+        for (order, changes) in &first.from_each {
+            let stored = Vec::from_iter(changes.iter().filter(|change| is_stored(change)));
+            // A number that stays with its row when the requests change places was not handed out in turn.
+            let is_its_own = |change: &&Change| {
+                first.from_each.iter().any(|(other, changes)| {
+                    other.iter().rev().eq(order) && other != order && changes.contains(change)
+                })
+            };
+            let are_mixed_up =
+                stored.iter().all(|change| is_its_own(change) && masks.is_in_a_swap(change, &stored));
+            if !are_mixed_up
+                && masks.is_a_permutation(
+                    &stored,
+                    [&seen.state, &self.reference(order, self.memory.depth)?.state],
+                )
+            {
+                return Ok(true);
+            }
+        }
+        Ok(false)
     }
 
     pub(super) fn declared_ids(&self) -> BTreeSet<(Table, String)> {

@@ -420,35 +420,6 @@ impl<'a> Judge<'a> {
             .any(|request| rehearsal.works_late(request.step) || rehearsal.has_jobs(request.step))
     }
 
-    /// Whether new rows have only got each other's ids in the `first` damage. They are then listed in another order, which
-    /// may change the values that are `shown`: a binary reply, or the entry that a link leads to.
-    fn has_only_other_ids(&self, seen: Seen<'_>, first: &Damage, shown: &Damage) -> Asked<bool> {
-        if !self.is_all_stored() || !shown.changes.iter().all(Change::is_in_values) {
-            return Ok(false);
-        }
-        let masks = self.masks(self.memory.depth)?;
-        for (order, changes) in &first.from_each {
-            let stored = Vec::from_iter(changes.iter().filter(|change| is_stored(change)));
-            // A number that stays with its row when the requests change places was not handed out in turn.
-            let is_its_own = |change: &&Change| {
-                first.from_each.iter().any(|(other, changes)| {
-                    other.iter().rev().eq(order) && other != order && changes.contains(change)
-                })
-            };
-            let are_mixed_up =
-                stored.iter().all(|change| is_its_own(change) && masks.is_in_a_swap(change, &stored));
-            if !are_mixed_up
-                && masks.is_a_permutation(
-                    &stored,
-                    [&seen.state, &self.reference(order, self.memory.depth)?.state],
-                )
-            {
-                return Ok(true);
-            }
-        }
-        Ok(false)
-    }
-
     /// Masks what an orderly restart changes. If that is all that the step shows, it gives that.
     fn lost_in_any_restart(&mut self, scene: &Scene, restart: Variation) -> Asked<Option<Damage>> {
         let (done, nothing) =

@@ -41,6 +41,14 @@ pub(super) fn shape_of(value: &str, now_s: f64, sent: &str) -> Option<Shape> {
     }
 }
 
+/// Whether a value is masked as a token, or is a whole number that is masked as a reading of the clock at the step.
+pub(super) fn may_be_a_serial_number(value: &str, now_s: f64, sent: &str) -> bool {
+    match shape_of(value, now_s, sent) {
+        Some(shape) => shape == Shape::Token,
+        None => value.trim_matches('"').parse::<u64>().is_ok() && steady(value, now_s, sent) != value,
+    }
+}
+
 fn is_masked_in_its_numbers(text: &str) -> bool {
     text.starts_with('/') || text.contains("://") || text.ends_with(" ago")
 }

@@ -1,10 +1,9 @@
 //! The masks of columns that count their rows, and what follows from ids that a request has used up.
 
 use super::pointers::Column;
-use super::{Mask, Masks, REPEATED, surplus};
+use super::{Mask, Masks, REPEATED};
 use crate::state::counters::{Counter, SkippedIds};
-use crate::state::rows::flatten;
-use crate::state::shapes::{Shape, shape_of, steady};
+use crate::state::shapes::{may_be_a_serial_number, steady};
 use crate::state::{Change, Location, Row, Source, State, Table, counters};
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -70,33 +69,30 @@ impl Masks {
         let [usual, later] = states.map(|state| {
             let counts = self.counts(state).into_iter();
             let counts = counts.map(|((location, column), own)| ((location.clone(), column.clone()), own));
-            BTreeMap::from_iter(counts.chain(self.tokens(state, states)))
+            BTreeMap::from_iter(counts.chain(self.possible_serials(state, states)))
         });
         for (key, own) in usual {
+            // One run may have fewer new readings, since its first is still that of an old row.
+            let has_moved =
+                |other| numbers(other).into_iter().zip(numbers(&own)).any(|(one, other)| one != other);
             if (self.mask_of(&key).is_some() || counters::are_successive(&own))
-                && later
-                    .get(&key)
-                    .is_some_and(|other| other.len() == own.len() && numbers(other) != numbers(&own))
+                && later.get(&key).is_some_and(has_moved)
             {
                 self.columns.entry(key.0).or_default().insert(key.1, Mask::New);
             }
         }
     }
 
-    /// The new values of a `state` that only their shape masks as tokens, in the tables in which two `states` differ.
-    fn tokens(&self, state: &State, states: [&State; 2]) -> BTreeMap<Column, Vec<String>> {
+    /// The new values of a `state` that only their shape keeps from being counted, where two `states` differ.
+    fn possible_serials(&self, state: &State, states: [&State; 2]) -> BTreeMap<Column, Vec<String>> {
         let mut all = BTreeMap::<_, Vec<_>>::new();
         let differs = |table: &&Table| {
             table.source() != Source::Files && states[0].rows(table) != states[1].rows(table)
         };
-        for table in state.tables().filter(differs) {
-            let [changed, _] = surplus([state.rows(table), self.before.rows(table)]);
-            for (list, row) in changed.into_iter().flat_map(|row| flatten(row)) {
-                let location = Location::new(table, list);
-                for (name, value) in row.into_iter().filter(|cell| self.is_new(&location, cell)) {
-                    if shape_of(&value, self.now_s, &self.sent) == Some(Shape::Token) {
-                        all.entry((location.clone(), name)).or_default().push(value);
-                    }
+        for (location, row) in state.tables().filter(differs).flat_map(|it| self.written_rows(state, it)) {
+            for (name, value) in row.into_iter().filter(|cell| self.is_new(&location, cell)) {
+                if may_be_a_serial_number(&value, self.now_s, &self.sent) {
+                    all.entry((location.clone(), name)).or_default().push(value);
                 }
             }
         }
@@ -105,11 +101,11 @@ impl Masks {
         all
     }
 
-    /// A long serial number looks like a token, but no tokens follow each other. This finds those that two rows share.
+    /// The long serial numbers that two rows share. No tokens follow each other, and an experiment rules out a clock.
     fn repeated_serial_numbers(&self, states: [&State; 2]) -> Vec<Change> {
-        let mut wanted = self.tokens(states[1], states);
+        let mut wanted = self.possible_serials(states[1], states);
         wanted.retain(|_, values| counters::are_successive(values));
-        let got = if wanted.is_empty() { BTreeMap::new() } else { self.tokens(states[0], states) };
+        let got = if wanted.is_empty() { BTreeMap::new() } else { self.possible_serials(states[0], states) };
         let is_repeated = |(column, usual): &(Column, Vec<String>)| {
             got.get(column).is_some_and(|own| own.len() == usual.len() && has_more_repetitions(own, usual))
         };

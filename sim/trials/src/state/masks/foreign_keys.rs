@@ -2,7 +2,6 @@
 
 use super::pointers::{Column, add_misdirected};
 use super::{MISDIRECTED, Masks, REPEATED, surplus};
-use crate::state::rows::flatten;
 use crate::state::{Change, Location, Row, State, Table};
 use seedstorm_protocols::pattern::MASK;
 use std::collections::{BTreeMap, BTreeSet};
@@ -136,17 +135,21 @@ impl Masks {
 
     /// The new and changed rows of the tables that the `keys` join.
     fn graph<'k>(&self, state: &State, keys: &'k ForeignKeys) -> Graph<'k> {
-        let mut graph = Graph { nodes: Vec::new(), edges: Vec::new() };
         let tables =
             BTreeSet::<&Table>::from_iter(keys.iter().flat_map(|(from, to)| [&from.0.table, &to.0.table]));
-        for table in tables.into_iter().filter(|table| state.rows(table) != self.before.rows(table)) {
-            let [changed, _] = surplus([state.rows(table), self.before.rows(table)]);
-            let node = |(list, row)| Node { location: Location::new(table, list), row, look: 0 };
-            graph.nodes.extend(changed.into_iter().flat_map(|row| flatten(row)).map(node));
-        }
+        let rows = tables.into_iter().flat_map(|table| self.written_rows(state, table));
+        let nodes = rows.map(|(location, row)| Node { location, row, look: 0 }).collect();
+        let mut graph = Graph { nodes, edges: Vec::new() };
         keys.iter().for_each(|(column, key)| graph.join(self, column, key));
         graph.set_looks(self);
         graph
+    }
+
+    /// The graphs have no deleted rows, and no change of ids explains that only one run has deleted a row.
+    fn have_lost_the_same_rows(&self, states: [&State; 2], table: &Table) -> bool {
+        let [[_, lost], [_, usual]] =
+            states.map(|state| surplus([state.rows(table), self.before.rows(table)]));
+        lost == usual
     }
 
     /// It leaves out the tables whose rows differ in more than ids, since those differences are reported anyway.
@@ -157,6 +160,7 @@ impl Masks {
             !location.is_a_list() && graphs[0].looks_in(location) == graphs[1].looks_in(location)
         });
         let mut renumbered = alike.clone();
+        renumbered.retain(|location| self.have_lost_the_same_rows(states, &location.table));
         for Graph { nodes, edges } in &mut graphs {
             let is_alike = |place: usize| alike.contains(&nodes[place].location);
             for edge in edges.extract_if(.., |edge| !is_alike(edge.from) || !is_alike(edge.to)) {

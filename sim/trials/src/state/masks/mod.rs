@@ -239,6 +239,17 @@ impl Masks {
         !is_empty_value(&cell.1) && self.old.get(location).is_none_or(|old| !old.contains(cell))
     }
 
+    /// The rows of a `table` that the step has added or changed, each list entry as a row of its own.
+    fn written_rows(&self, state: &State, table: &Table) -> Vec<(Location, Row)> {
+        let rows = [state.rows(table), self.before.rows(table)];
+        if rows[0] == rows[1] {
+            return Vec::new();
+        }
+        let [written, _] = surplus(rows);
+        let flat = written.into_iter().flat_map(|row| flatten(row));
+        flat.map(|(list, row)| (Location::new(table, list), row)).collect()
+    }
+
     fn masked(&self, location: &Location, row: Row) -> Row {
         let masks = self.columns.get(location);
         let mask = |cell: (String, String)| {

@@ -5,8 +5,7 @@
 //! rows share it, as no ids do. A rank or a version may do that too. So unless the number is proven to be a pointer, only a
 //! read that follows it can show damage.
 
-use super::{Mask, Masks, surplus};
-use crate::state::rows::flatten;
+use super::{Mask, Masks};
 use crate::state::shapes::{is_a_token, steady};
 use crate::state::{Change, Location, Row, Source, State, counters};
 use std::collections::{BTreeMap, BTreeSet};
@@ -88,23 +87,19 @@ impl Ids {
 impl Masks {
     pub(crate) fn ids(&self, state: &State) -> Ids {
         let (mut ids, mut keys) = (Ids::default(), BTreeMap::<Column, Vec<_>>::new());
-        for table in state.tables().filter(|table| state.rows(table) != self.before.rows(table)) {
-            let [changed, _] = surplus([state.rows(table), self.before.rows(table)]);
-            for (list, row) in changed.into_iter().flat_map(|row| flatten(row)) {
-                let location = Location::new(table, list);
-                for cell in row.clone().into_iter().filter(|cell| self.is_new(&location, cell)) {
-                    let (column, text) = ((location.clone(), cell.0.clone()), cell.1.trim_matches('"'));
-                    let is_drawn = is_a_token(&cell.1, self.now_s) && !self.sent.contains(text);
-                    let number = counters::split(text).filter(|_| steady(&cell.1, self.now_s, "") == cell.1);
-                    let id = if is_drawn { Some(text.to_owned()) } else { number.map(|it| it.1.to_string()) };
-                    let Some(id) = id.filter(|_| self.is_compared(&column)) else { continue };
-                    if location.source() == Source::Store && (is_drawn || self.mask_of(&column).is_some()) {
-                        let masked = self.masked(&location, row.clone());
-                        keys.entry(column.clone()).or_default().push((id.clone(), masked));
-                    }
-                    if id == text {
-                        ids.values.entry(column).or_default().push(id);
-                    }
+        for (location, row) in state.tables().flat_map(|table| self.written_rows(state, table)) {
+            for cell in row.clone().into_iter().filter(|cell| self.is_new(&location, cell)) {
+                let (column, text) = ((location.clone(), cell.0.clone()), cell.1.trim_matches('"'));
+                let is_drawn = is_a_token(&cell.1, self.now_s) && !self.sent.contains(text);
+                let number = counters::split(text).filter(|_| steady(&cell.1, self.now_s, "") == cell.1);
+                let id = if is_drawn { Some(text.to_owned()) } else { number.map(|it| it.1.to_string()) };
+                let Some(id) = id.filter(|_| self.is_compared(&column)) else { continue };
+                if location.source() == Source::Store && (is_drawn || self.mask_of(&column).is_some()) {
+                    let masked = self.masked(&location, row.clone());
+                    keys.entry(column.clone()).or_default().push((id.clone(), masked));
+                }
+                if id == text {
+                    ids.values.entry(column).or_default().push(id);
                 }
             }
         }

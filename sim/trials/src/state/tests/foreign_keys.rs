@@ -6,16 +6,20 @@ use crate::state::{ForeignKeys, Location, Masks, State, Table};
 use serde_json::{Value, json};
 
 /// Lines refer to orders, orders to customers, and the entries of a log to each other.
-fn masks() -> Masks {
+fn masks_after(before: &State) -> Masks {
     let column =
         |table, name: &str| (Location::new(&Table::stored("db", table), String::new()), name.to_owned());
     let keys =
         [("lines", "order", "orders"), ("orders", "customer", "customers"), ("log", "previous", "log")];
-    let mut masks = Masks::new(&State::default(), NOW_MS);
+    let mut masks = Masks::new(before, NOW_MS);
     masks.foreign_keys =
         ForeignKeys::from(keys.map(|(table, name, target)| (column(table, name), column(target, "id"))))
             .into();
     masks
+}
+
+fn masks() -> Masks {
+    masks_after(&State::default())
 }
 
 /// Each array has an id for Ann, and one for Bob. Only their customers tell the two orders apart.
@@ -68,6 +72,25 @@ fn no_other_number_may_follow_the_ids() {
     };
     assert!(is_harmless([&state([2, 1], 1), &state([1, 2], 1)]));
     assert!(!is_harmless([&state([2, 1], 2), &state([1, 2], 1)]));
+}
+
+#[test]
+fn new_ids_do_not_excuse_an_old_row_that_only_one_run_has_deleted() {
+    let orders = |old: &[u32], new: &[u32]| {
+        let order = |id: &u32, note| json!({ "id": id, "customer": 1, "note": note });
+        let rows = old.iter().map(|id| order(id, "old")).chain(new.iter().map(|id| order(id, "new")));
+        tables(&[("orders", Value::from_iter(rows))])
+    };
+    let masks = masks_after(&orders(&[1, 2, 3], &[]));
+    let usual = orders(&[3], &[4, 5]);
+    for (old, is_harmless) in [(&[3][..], true), (&[2, 3], false), (&[2], false), (&[], false)] {
+        for new in [[4, 5], [5, 6]].into_iter().filter(|new| !is_harmless || *new != [4, 5]) {
+            let got = orders(old, &new);
+            let changes = masks.difference(&got, &usual);
+            let is_excused = masks.is_a_permutation(&Vec::from_iter(&changes), [&got, &usual]);
+            assert_eq!(is_excused, is_harmless, "{old:?} {new:?}");
+        }
+    }
 }
 
 #[test]

@@ -135,6 +135,15 @@ def stamp(db, text):
     return []
 
 
+def number(db, text):
+    """Its first number is the present second. The bug: each later one follows the highest that it has read."""
+    last = rows(db, "SELECT max(amount) number FROM delivery")[0]["number"]
+    own = last + 1 if last and WAY == "series" else int(time.time())
+    db.execute("INSERT INTO delivery VALUES (NULL, ?)", [own])
+    time.sleep(1)
+    return []
+
+
 def share(db, text):
     link = secrets.token_hex(16)
     db.execute("UPDATE shop SET link = coalesce(link, ?)", [link])
@@ -168,7 +177,7 @@ def rename(db, text):
 
 
 ACTIONS = [buy, buy_in_turn, choose, claim, close, deliver, edit, edit_all, open_form]
-ACTIONS += [rename, sell, share, spin, stamp, weigh]
+ACTIONS += [number, rename, sell, share, spin, stamp, weigh]
 ROUTES = {action.__name__: action for action in ACTIONS}
 ROUTES["restock"] = lambda db, text: rows(db, "UPDATE shop SET stock = stock + 10")
 ROUTES["connect"] = lambda db, text: rows(db, "UPDATE shop SET link = ?", secrets.token_hex(16))

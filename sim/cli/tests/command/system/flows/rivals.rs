@@ -91,6 +91,13 @@ fn two_rows_may_share_the_reading_of_a_clock_in_any_format_but_no_count() {
 }
 
 #[test]
+fn a_series_that_begins_at_the_present_second_is_no_clock() {
+    let paths = ["/number", "/number/again"];
+    assert!(!race(&paths, "clock", 0).contains("-damage"));
+    assert!(race(&paths, "series", 1).contains("`delivery.amount`"));
+}
+
+#[test]
 fn new_rows_must_not_swap_numbers_that_their_requests_have_brought() {
     let paths = ["/weigh/12", "/weigh/47"];
     assert!(!race(&paths, "sound", 0).contains("-damage"));
