@@ -6,6 +6,7 @@ use crate::scene::{Depth, Order, Request, Scene, Variation};
 use crate::state::{Change, ForeignKeys, Guesses, Location, Masks, REPEATED, Table};
 use seedstorm_protocols::pattern::{MASK, has_digit};
 use std::collections::BTreeSet;
+use std::time::Duration;
 
 impl Judge<'_> {
     /// The runs that show which columns count the rows of a `request` of the `order`.
@@ -74,8 +75,8 @@ impl Judge<'_> {
         let mut sources = Vec::new();
         for (order, _) in damage.from_each.iter().filter(|(_, changes)| changes.iter().any(is_repeated)) {
             let usual = self.reference(order, depth)?;
-            // By the last reply, the clock has ticked.
-            let lateness = usual.duration();
+            // The clock has ticked at some time in that run, which may have been in a job after the last reply.
+            let lateness = Duration::from_secs_f64(usual.skew_s(&usual));
             let later = self.see(&Scene::reference(order, depth).varied(Variation::After(lateness)))?;
             sources.push(MaskSource::Later([usual.0, later.0]));
         }
@@ -126,6 +127,7 @@ impl Judge<'_> {
             if !are_mixed_up
                 && masks.is_a_permutation(
                     &stored,
+                    &shown.changes,
                     [&seen.state, &self.reference(order, self.memory.depth)?.state],
                 )
             {

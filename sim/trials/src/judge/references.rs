@@ -335,10 +335,11 @@ impl<'a> Judge<'a> {
             }
             damage = self.nearest(got, allowed, counts)?;
         }
-        if may_help && !damage.changes.is_empty() {
-            let sources = [self.reusing(&damage, depth)?, self.ticking(&damage, depth)?].concat();
-            sources.into_iter().for_each(|source| self.learn(depth, source));
-            damage = self.nearest(got, allowed, counts)?;
+        for experiment in [Self::reusing, Self::ticking] {
+            if may_help && !damage.changes.is_empty() {
+                experiment(self, &damage, depth)?.into_iter().for_each(|source| self.learn(depth, source));
+                damage = self.nearest(got, allowed, counts)?;
+            }
         }
         Ok(damage)
     }

@@ -76,7 +76,7 @@ impl Masks {
             let has_moved =
                 |other| numbers(other).into_iter().zip(numbers(&own)).any(|(one, other)| one != other);
             if (self.mask_of(&key).is_some() || counters::are_successive(&own))
-                && later.get(&key).is_some_and(has_moved)
+                && later.get(&key).is_none_or(has_moved)
             {
                 self.columns.entry(key.0).or_default().insert(key.1, Mask::New);
             }

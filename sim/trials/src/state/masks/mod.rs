@@ -3,6 +3,7 @@
 mod counts;
 mod deadlines;
 mod foreign_keys;
+mod graph;
 mod order;
 mod pointers;
 mod reuse;

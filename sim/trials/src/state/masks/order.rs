@@ -2,20 +2,42 @@
 
 use super::{Masks, surplus};
 use crate::state::rows::{flatten, is_ordered, summary_of};
-use crate::state::{Change, Location, Row, Source, State, Table};
+use crate::state::{Change, Location, Row, Source, State, Table, is_empty_value};
 use std::collections::BTreeMap;
 
 /// In place of a column, for a list that has the right entries in another order.
 pub(super) const ORDER: &str = "(order)";
 
+/// Whether the `changes` have the same rows on both sides, once all values without a letter are left out.
+fn have_the_same_words(changes: &[Change]) -> bool {
+    let words = |row: &Option<Row>| {
+        let cells = row.clone().into_iter().flatten();
+        Row::from_iter(
+            cells.filter(|(_, value)| !is_empty_value(value) && value.contains(char::is_alphabetic)),
+        )
+    };
+    let rows =
+        changes.iter().map(|change| [&change.got, &change.wanted].map(|row| (&change.location, words(row))));
+    let (got, wanted): (Vec<_>, Vec<_>) = rows.map(Into::into).unzip();
+    surplus([got, wanted]).iter().all(Vec::is_empty)
+}
+
 impl Masks {
     /// Whether the `changes` say only that new rows have got each other's numbers, as those of interleaved requests do.
-    /// The foreign keys in the two `states` must have followed those rows.
-    pub(crate) fn is_a_permutation(&self, changes: &[&Change], states: [&State; 2]) -> bool {
+    /// The foreign keys in the two `states` must have followed those rows, or else make no word differ that reads have `shown`.
+    pub(crate) fn is_a_permutation(
+        &self,
+        changes: &[&Change],
+        shown: &[Change],
+        states: [&State; 2],
+    ) -> bool {
         let links = self.links(states);
         let is_explained =
             |change: &&Change| self.is_in_a_swap(change, changes) || self.is_renumbered(change, &links);
-        !changes.is_empty() && links.misdirected.is_empty() && changes.iter().all(is_explained)
+        !changes.is_empty()
+            && links.misdirected.is_empty()
+            && changes.iter().all(is_explained)
+            && (!links.may_join_otherwise || have_the_same_words(shown))
     }
 
     /// Whether a `change` and `all` others in its location are only in one column, whose new numbers have changed places.

@@ -34,7 +34,7 @@ fn shop(customers: [u32; 2], orders: [u32; 2], lines: [u32; 2]) -> State {
 }
 
 fn is_harmless(states: [&State; 2]) -> bool {
-    masks().is_a_permutation(&Vec::from_iter(&masks().difference(states[0], states[1])), states)
+    masks().is_a_permutation(&Vec::from_iter(&masks().difference(states[0], states[1])), &[], states)
 }
 
 /// As if masks had hidden all other differences.
@@ -87,7 +87,7 @@ fn new_ids_do_not_excuse_an_old_row_that_only_one_run_has_deleted() {
         for new in [[4, 5], [5, 6]].into_iter().filter(|new| !is_harmless || *new != [4, 5]) {
             let got = orders(old, &new);
             let changes = masks.difference(&got, &usual);
-            let is_excused = masks.is_a_permutation(&Vec::from_iter(&changes), [&got, &usual]);
+            let is_excused = masks.is_a_permutation(&Vec::from_iter(&changes), &[], [&got, &usual]);
             assert_eq!(is_excused, is_harmless, "{old:?} {new:?}");
         }
     }

@@ -22,8 +22,10 @@ CREATE TABLE IF NOT EXISTS tag (id INTEGER PRIMARY KEY {"AUTOINCREMENT" if "gaps
 CREATE TABLE IF NOT EXISTS chosen (tag REFERENCES Tag, place);
 CREATE TABLE IF NOT EXISTS ticket (day UNIQUE, coupon);
 CREATE TABLE IF NOT EXISTS view (page);
+CREATE TABLE IF NOT EXISTS entry (id INTEGER PRIMARY KEY, previous REFERENCES entry, text, is_last DEFAULT 1);
 """
-TABLES = ("shop", "sale", "delivery", "tag", "chosen", "ticket")
+TABLES = ("shop", "sale", "delivery", "tag", "chosen", "ticket", "entry")
+ANSWERS = "SELECT a.text, q.text question FROM entry a JOIN entry q ON q.id = a.previous WHERE a.text LIKE 'answer%'"
 guard = threading.Lock()
 cache = {}
 # As a generator in memory may: the first process draws a blank for its second request, in each of its forks.
@@ -144,6 +146,30 @@ def number(db, text):
     return []
 
 
+def hold(db, seconds):
+    db.execute("INSERT INTO delivery VALUES (NULL, ?)", [int(time.time()) + int(seconds)])
+    time.sleep(1)
+    return []
+
+
+def ask(db, name):
+    """Each entry refers to the one before. That suits a log, but does not tell the question of an answer."""
+    for kind in ("question", "answer"):
+        db.execute("BEGIN IMMEDIATE")
+        db.execute("UPDATE entry SET is_last = 0")
+        db.execute("INSERT INTO entry (previous, text) SELECT max(id), ? FROM entry", [f"{kind} for {name}"])
+        db.execute("COMMIT")
+    return []
+
+
+def refill(db, text):
+    """It replaces the row of one user, whose id is free in between."""
+    name, item = text.split("-")
+    db.execute("DELETE FROM sale WHERE item LIKE ?", [f"{name}:%"])
+    absent = "NOT EXISTS (SELECT * FROM sale WHERE item LIKE ?)"
+    return rows(db, f"INSERT INTO sale (item) SELECT ? WHERE {absent}", f"{name}:{item}", f"{name}:%")
+
+
 def share(db, text):
     link = secrets.token_hex(16)
     db.execute("UPDATE shop SET link = coalesce(link, ?)", [link])
@@ -177,7 +203,7 @@ def rename(db, text):
 
 
 ACTIONS = [buy, buy_in_turn, choose, claim, close, deliver, edit, edit_all, open_form]
-ACTIONS += [number, rename, sell, share, spin, stamp, weigh]
+ACTIONS += [ask, hold, number, refill, rename, sell, share, spin, stamp, weigh]
 ROUTES = {action.__name__: action for action in ACTIONS}
 ROUTES["restock"] = lambda db, text: rows(db, "UPDATE shop SET stock = stock + 10")
 ROUTES["connect"] = lambda db, text: rows(db, "UPDATE shop SET link = ?", secrets.token_hex(16))
@@ -193,7 +219,9 @@ class Api(BaseHTTPRequestHandler):
         with connect() as db:
             if self.path == "/form":
                 cache.update(rows(db, "SELECT link FROM shop")[0])
-            self.reply(200, {name: rows(db, f"SELECT * FROM {name}") for name in TABLES})
+            if self.path == "/answers":
+                return self.reply(200, rows(db, ANSWERS))
+            return self.reply(200, {name: rows(db, f"SELECT * FROM {name}") for name in TABLES})
 
     def do_POST(self):
         route, _, text = self.path[1:].partition("/")

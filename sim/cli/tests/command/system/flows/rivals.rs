@@ -98,6 +98,24 @@ fn a_series_that_begins_at_the_present_second_is_no_clock() {
 }
 
 #[test]
+fn two_rows_may_share_an_expiry_however_soon_it_is() {
+    assert!(!race(&["/hold/17", "/hold/18"], "sound", 0).contains("-damage"));
+}
+
+#[test]
+fn the_entries_of_a_chain_may_interleave_unless_a_read_joins_them() {
+    let asks = posts(&["/ask/first", "/ask/ann", "/ask/bob"]);
+    assert!(!visit(&(asks.clone() + READ), "sound", 0).contains("-damage"));
+    assert!(visit(&(asks + "[[flow.step]]\npath = '/answers'\n"), "sound", 1).contains("question"));
+}
+
+#[test]
+fn two_requests_that_replace_their_rows_may_get_the_ids_of_the_old_ones() {
+    let paths = ["/refill/ann-pen", "/refill/bob-pen", "/refill/ann-ink", "/refill/bob-ink"];
+    assert!(!race(&paths, "sound", 0).contains("-damage"));
+}
+
+#[test]
 fn new_rows_must_not_swap_numbers_that_their_requests_have_brought() {
     let paths = ["/weigh/12", "/weigh/47"];
     assert!(!race(&paths, "sound", 0).contains("-damage"));
