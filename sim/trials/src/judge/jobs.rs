@@ -41,6 +41,17 @@ struct Course {
     replied: BTreeSet<String>,
     /// The job has not gone on after the fault. One write at most has followed, which may say so.
     is_abandoned: bool,
+    /// After the fault, the application may have taken back what the step had stored.
+    may_be_taken_back: bool,
+}
+
+/// Whether a change `since` the fault restores what was there before a `usual` change of the step.
+fn takes_back(since: &Change, usual: &Change) -> bool {
+    let is_restored = |column: &String| {
+        usual.columns().contains(column) && values(since, column)[0] == values(usual, column)[1]
+    };
+    since.location == usual.location
+        && (since.got == usual.wanted || since.columns().into_iter().any(is_restored))
 }
 
 impl Course {
@@ -56,7 +67,13 @@ impl Course {
             own.any(|it| it.wanted.is_none() || it.columns().contains(column))
         };
         let [got, wanted] = values(change, column);
+        // Nothing holds a job that works on files, so the reads of the moment before it may already show its result.
+        let is_as_before = |usual: &Change| {
+            (&usual.location, &usual.got) == (&change.location, &change.wanted)
+                && values(usual, column)[1] == got
+        };
         without_digits(got) != without_digits(wanted)
+            && (self.may_be_taken_back || !self.usual.iter().any(is_as_before))
             && got.is_some_and(|it| is_a_word(it) && !self.replied.contains(it.trim_matches('"')))
             && [&self.since_the_fault, &self.from_the_step].into_iter().all(is_new_to)
     }
@@ -318,16 +335,23 @@ impl<'a> Judge<'a> {
 
     fn course_of(&self, scene: &Scene, damage: &Damage) -> Asked<Course> {
         let (seen, alone) = (self.see(scene)?, self.reference(&scene.requests[..1], Depth::Shown)?);
-        let between = |one, other| {
-            Ok(self.difference(one, other, Depth::Shown)?.into_iter().filter(is_shown).collect())
+        let between = |one, other| -> Asked<(Vec<_>, Vec<_>)> {
+            Ok(self.difference(one, other, Depth::Shown)?.into_iter().partition(is_shown))
+        };
+        let (usual, usually_stored) =
+            between(self.reference(&damage.order, Depth::Shown)?, self.reference(&[], Depth::Shown)?)?;
+        let (since_the_fault, stored_since) = match self.at_the_fault(scene)? {
+            Some(frozen) => between(seen, frozen)?,
+            None => Default::default(),
         };
         Ok(Course {
-            usual: between(self.reference(&damage.order, Depth::Shown)?, self.reference(&[], Depth::Shown)?)?,
-            since_the_fault: match self.at_the_fault(scene)? {
-                Some(frozen) => between(seen, frozen)?,
-                None => Vec::new(),
-            },
-            from_the_step: between(seen, alone)?,
+            usual,
+            since_the_fault,
+            from_the_step: between(seen, alone)?.0,
+            may_be_taken_back: !self.setting.are_stores_readable
+                || stored_since
+                    .iter()
+                    .any(|since| usually_stored.iter().any(|usual| takes_back(since, usual))),
             is_abandoned: match scene.fault() {
                 Some(Fault::Kill | Fault::Outage) => {
                     self.writes_after_the_fault([seen, alone]).is_some_and(|count| count <= 1)

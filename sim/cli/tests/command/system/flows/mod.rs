@@ -18,6 +18,8 @@ mod lock_gap;
 #[cfg(feature = "second-tier")]
 mod long;
 #[cfg(feature = "second-tier")]
+mod lost_jobs;
+#[cfg(feature = "second-tier")]
 mod overlap;
 #[cfg(feature = "second-tier")]
 mod real;
@@ -46,11 +48,17 @@ fn shop() -> Sandbox {
 #[cfg(feature = "second-tier")]
 #[track_caller]
 fn races_of(server: &str, way: &str, visit: &str, code: i32) -> String {
+    trials_of("races", server, way, visit, code)
+}
+
+#[cfg(feature = "second-tier")]
+#[track_caller]
+fn trials_of(technique: &str, server: &str, way: &str, visit: &str, code: i32) -> String {
     let sandbox = Sandbox::new();
     sandbox.write("server.py", server);
     sandbox.write("visit.toml", visit);
     let file = format!(
-        "faults.kinds = ['races']\n\
+        "faults.kinds = ['{technique}']\n\
          [[machine]]\nname = 'api'\nready.tcp = 8080\n\
          command = ['/usr/bin/python3', '-S', '-B', 'server.py', '{way}']\n\
          [workload]\nkind = 'flows'\nprotocol = 'http'\nport = 8080\nscenario = 'visit.toml'\n"
