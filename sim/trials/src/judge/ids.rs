@@ -5,6 +5,7 @@ use super::{Asked, Damage, Judge, Seen, is_stored};
 use crate::scene::{Depth, Order, Request, Scene, Variation};
 use crate::state::{Change, ForeignKeys, Guesses, Location, Masks, REPEATED, Table};
 use seedstorm_protocols::pattern::{MASK, has_digit};
+use seedstorm_protocols::trace::{Act, Event};
 use std::collections::BTreeSet;
 use std::time::Duration;
 
@@ -72,11 +73,18 @@ impl Judge<'_> {
     /// The runs that show whether a count is a clock. There are none unless the `damage` is that two rows share its value.
     pub(super) fn ticking(&self, damage: &Damage, depth: Depth) -> Asked<Vec<MaskSource>> {
         let is_repeated = |change: &Change| change.is_only_in(|[got, _]| got == REPEATED);
+        let writes = |event: &&Event| {
+            self.rehearsal().is_foreground(event)
+                && (event.file().is_some() && event.act == Act::Write
+                    || !self.rehearsal().tables_written(event).is_empty())
+        };
         let mut sources = Vec::new();
         for (order, _) in damage.from_each.iter().filter(|(_, changes)| changes.iter().any(is_repeated)) {
             let usual = self.reference(order, depth)?;
-            // The clock has ticked at some time in that run, which may have been in a job after the last reply.
-            let lateness = Duration::from_secs_f64(usual.skew_s(&usual));
+            // The clock has ticked by the last reply, or by the last write of a job. Any later, an offer may have expired.
+            let began_ns = usual.answers.first().map_or(0, |answer| answer.sent_ns);
+            let written_ns = usual.events.iter().rfind(writes).map_or(0, |event| event.at_ns);
+            let lateness = usual.duration().max(Duration::from_nanos(written_ns.saturating_sub(began_ns)));
             let later = self.see(&Scene::reference(order, depth).varied(Variation::After(lateness)))?;
             sources.push(MaskSource::Later([usual.0, later.0]));
         }
@@ -124,10 +132,12 @@ impl Judge<'_> {
             };
             let are_mixed_up =
                 stored.iter().all(|change| is_its_own(change) && masks.is_in_a_swap(change, &stored));
+            let in_the_reads =
+                shown.from_each.iter().find(|(own, _)| own == order).map_or(&shown.changes, |it| &it.1);
             if !are_mixed_up
                 && masks.is_a_permutation(
                     &stored,
-                    &shown.changes,
+                    in_the_reads,
                     [&seen.state, &self.reference(order, self.memory.depth)?.state],
                 )
             {

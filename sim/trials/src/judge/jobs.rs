@@ -41,17 +41,8 @@ struct Course {
     replied: BTreeSet<String>,
     /// The job has not gone on after the fault. One write at most has followed, which may say so.
     is_abandoned: bool,
-    /// After the fault, the application may have taken back what the step had stored.
-    may_be_taken_back: bool,
-}
-
-/// Whether a change `since` the fault restores what was there before a `usual` change of the step.
-fn takes_back(since: &Change, usual: &Change) -> bool {
-    let is_restored = |column: &String| {
-        usual.columns().contains(column) && values(since, column)[0] == values(usual, column)[1]
-    };
-    since.location == usual.location
-        && (since.got == usual.wanted || since.columns().into_iter().any(is_restored))
+    /// After the fault, the application may have stored something that the step does not, to take it back or give it up.
+    may_have_reacted: bool,
 }
 
 impl Course {
@@ -73,7 +64,7 @@ impl Course {
                 && values(usual, column)[1] == got
         };
         without_digits(got) != without_digits(wanted)
-            && (self.may_be_taken_back || !self.usual.iter().any(is_as_before))
+            && (self.may_have_reacted || !self.usual.iter().any(is_as_before))
             && got.is_some_and(|it| is_a_word(it) && !self.replied.contains(it.trim_matches('"')))
             && [&self.since_the_fault, &self.from_the_step].into_iter().all(is_new_to)
     }
@@ -344,14 +335,15 @@ impl<'a> Judge<'a> {
             Some(frozen) => between(seen, frozen)?,
             None => Default::default(),
         };
+        let is_a_reaction = |since: &Change| {
+            let mut own = usually_stored.iter().filter(|usual| usual.location == since.location).peekable();
+            own.peek().is_some() && own.all(|usual| usual.got != since.got)
+        };
         Ok(Course {
             usual,
             since_the_fault,
             from_the_step: between(seen, alone)?.0,
-            may_be_taken_back: !self.setting.are_stores_readable
-                || stored_since
-                    .iter()
-                    .any(|since| usually_stored.iter().any(|usual| takes_back(since, usual))),
+            may_have_reacted: !self.setting.are_stores_readable || stored_since.iter().any(is_a_reaction),
             is_abandoned: match scene.fault() {
                 Some(Fault::Kill | Fault::Outage) => {
                     self.writes_after_the_fault([seen, alone]).is_some_and(|count| count <= 1)

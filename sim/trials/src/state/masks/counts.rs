@@ -66,19 +66,21 @@ impl Masks {
     /// From two runs that differ only in when they begin. A clock that ticks between two requests looks like a count, in
     /// whatever format it is written, but no count moves with the time alone.
     pub(crate) fn learn_clocks(&mut self, states: [&State; 2]) {
-        let [usual, later] = states.map(|state| {
-            let counts = self.counts(state).into_iter();
-            let counts = counts.map(|((location, column), own)| ((location.clone(), column.clone()), own));
-            BTreeMap::from_iter(counts.chain(self.possible_serials(state, states)))
-        });
-        for (key, own) in usual {
-            // One run may have fewer new readings, since its first is still that of an old row.
-            let has_moved =
-                |other| numbers(other).into_iter().zip(numbers(&own)).any(|(one, other)| one != other);
-            if (self.mask_of(&key).is_some() || counters::are_successive(&own))
-                && later.get(&key).is_none_or(has_moved)
-            {
-                self.columns.entry(key.0).or_default().insert(key.1, Mask::New);
+        let counts = self.counts(states[0]).into_iter();
+        let counts = counts.map(|((location, column), own)| ((location.clone(), column.clone()), own));
+        let serials = self.possible_serials(states[0], states).into_iter();
+        let columns = Vec::from_iter(counts.chain(serials.filter(|(_, own)| counters::are_successive(own))));
+        for ((location, column), _) in columns {
+            let [own, later] = states.map(|state| {
+                let rows =
+                    self.written_rows(state, &location.table).into_iter().filter(|(own, _)| *own == location);
+                let mut all = numbers(&Vec::from_iter(rows.filter_map(|(_, mut row)| row.remove(&column))));
+                all.sort_unstable();
+                all
+            });
+            // A run with fewer rows says nothing: its requests may have come too late.
+            if later.len() == own.len() && later != own {
+                self.columns.entry(location).or_default().insert(column, Mask::New);
             }
         }
     }

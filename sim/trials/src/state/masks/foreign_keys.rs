@@ -18,8 +18,10 @@ pub(super) struct Links {
     pub(super) renumbered: BTreeSet<Location>,
     /// The foreign keys that join the same rows in another way.
     pub(super) misdirected: Vec<Column>,
-    /// A join may still give other rows, since a chain has another order or a new row has the id of a deleted one.
-    pub(super) may_join_otherwise: bool,
+    /// The chains that have the same rows in another order. Only a read that joins them can tell whether that matters.
+    pub(super) reordered: Vec<Column>,
+    /// The ids of the rows, if a join may still give others: a chain is reordered, or a new row has a deleted one's id.
+    pub(super) ids_in_doubt: Option<BTreeSet<String>>,
 }
 
 impl Masks {
@@ -28,6 +30,10 @@ impl Masks {
         !self.foreign_keys.contains_key(&column)
             && (self.is_declared_an_id(location, name)
                 || self.foreign_keys.values().any(|key| *key == column))
+    }
+
+    pub(super) fn holds_ids(&self, location: &Location, name: &str) -> bool {
+        self.is_a_key(location, name) || self.foreign_keys.contains_key(&(location.clone(), name.to_owned()))
     }
 
     /// The old ids whose rows one state has deleted, and that the other has given to new rows, as SQLite does.
@@ -68,12 +74,15 @@ impl Masks {
         };
         let chains = Vec::from_iter(self.foreign_keys.iter().filter(is_a_chain).map(|(column, _)| column));
         graphs.iter_mut().for_each(|graph| graph.set_looks(self, &chains));
-        let may_join_otherwise = !recycled.is_empty()
-            || chains.iter().any(|column| graphs[0].joins_of(column) != graphs[1].joins_of(column));
+        let differs = |column: &&Column| graphs[0].joins_of(column) != graphs[1].joins_of(column);
+        let mut reordered = Vec::from_iter(chains.iter().copied().filter(differs).cloned());
+        let ids_in_doubt = (!recycled.is_empty() || !reordered.is_empty())
+            .then(|| graphs.iter().flat_map(|graph| graph.ids(self)).collect());
         let mut alike = BTreeSet::from_iter(graphs[0].nodes.iter().map(|node| node.location.clone()));
         alike.retain(|location| {
             !location.is_a_list() && graphs[0].looks_in(location) == graphs[1].looks_in(location)
         });
+        reordered.retain(|(location, _)| alike.contains(location));
         let mut renumbered = alike.clone();
         renumbered.retain(|location| self.have_lost_the_same_rows(states, &location.table));
         for Graph { nodes, edges } in &mut graphs {
@@ -90,22 +99,20 @@ impl Masks {
             let differs = |column: &&Column| graphs[0].joins_of(column) != graphs[1].joins_of(column);
             let misdirected = Vec::from_iter(columns.iter().copied().filter(differs).cloned());
             if !misdirected.is_empty() {
-                return Links { renumbered, misdirected, may_join_otherwise };
+                return Links { renumbered, misdirected, reordered, ids_in_doubt };
             }
             graphs.iter_mut().for_each(Graph::refine_looks);
         }
-        Links { renumbered, misdirected: Vec::new(), may_join_otherwise }
+        Links { renumbered, misdirected: Vec::new(), reordered, ids_in_doubt }
     }
 
     /// Whether a `change` is in whole rows of a table that the `links` have found only renumbered. A wrong total is not.
     pub(super) fn is_renumbered(&self, change: &Change, links: &Links) -> bool {
-        let is_an_id = |name: &String| {
-            self.is_a_key(&change.location, name)
-                || self.foreign_keys.contains_key(&(change.location.clone(), name.clone()))
-        };
         let mut cells = change.got.iter().flatten();
         links.renumbered.contains(&change.location)
-            && cells.any(|(name, value)| is_an_id(name) && ![MISDIRECTED, REPEATED].contains(&value.as_str()))
+            && cells.any(|(name, value)| {
+                self.holds_ids(&change.location, name) && ![MISDIRECTED, REPEATED].contains(&value.as_str())
+            })
     }
 
     /// Adds a change for each foreign key that points to another row, and for each read that shows it as an id.
@@ -115,6 +122,7 @@ impl Masks {
             // Rows that have only got other ids would take the blame.
             changes.retain(|change| !self.is_renumbered(change, &links));
         }
+        links.reordered.iter().for_each(|column| add_misdirected(changes, column));
         for column in links.misdirected {
             let ids = states.map(|state| self.ids(state));
             for shown in ids[0].shown_like(&ids[1], &column) {

@@ -112,6 +112,14 @@ impl<'k> Graph<'k> {
         }
     }
 
+    /// The values of all keys and foreign keys.
+    pub(super) fn ids(&self, masks: &Masks) -> impl Iterator<Item = String> {
+        self.nodes.iter().flat_map(move |Node { location, row, .. }| {
+            let cells = row.iter().filter(move |(name, _)| masks.holds_ids(location, name));
+            cells.map(|(_, id)| id.trim_matches('"').to_owned())
+        })
+    }
+
     pub(super) fn looks_in(&self, location: &Location) -> Vec<u64> {
         sorted(self.nodes.iter().filter(|node| node.location == *location).map(|node| node.look))
     }

@@ -4,6 +4,7 @@ use super::NOW_MS;
 use super::ids::{places, tables};
 use crate::state::{ForeignKeys, Location, Masks, State, Table};
 use serde_json::{Value, json};
+use std::collections::BTreeSet;
 
 /// Lines refer to orders, orders to customers, and the entries of a log to each other.
 fn masks_after(before: &State) -> Masks {
@@ -94,6 +95,23 @@ fn new_ids_do_not_excuse_an_old_row_that_only_one_run_has_deleted() {
 }
 
 #[test]
+fn a_new_row_may_get_the_id_of_a_deleted_one_unless_a_read_shows_what_it_inherits() {
+    let customer = |id: u32, name: &str, credit: u32| {
+        let mut state = tables(&[("customers", json!([{ "id": id, "name": name }]))]);
+        state.add(Table::read("GET /"), [json!({ "id": id, "credit": credit }).to_string()]);
+        state
+    };
+    let mut masks = masks_after(&customer(1, "Ann", 500));
+    masks.declared_ids = BTreeSet::from([(Table::stored("db", "customers"), "id".to_owned())]).into();
+    for (credit, is_harmless) in [(0, true), (500, false)] {
+        let (got, usual) = (customer(1, "Bob", credit), customer(2, "Bob", 0));
+        let (shown, stored): (Vec<_>, Vec<_>) =
+            masks.difference(&got, &usual).into_iter().partition(|change| change.source().is_shown());
+        assert_eq!(masks.is_a_permutation(&Vec::from_iter(&stored), &shown, [&got, &usual]), is_harmless);
+    }
+}
+
+#[test]
 fn the_entries_of_a_chain_may_interleave_and_those_of_a_tree_may_not_change_parents() {
     let log = |texts: [&str; 4], previous: [Option<u32>; 4]| {
         let entry =
@@ -103,7 +121,7 @@ fn the_entries_of_a_chain_may_interleave_and_those_of_a_tree_may_not_change_pare
     let (in_turn, interleaved) = (["a", "a+", "b", "b+"], ["a", "b", "a+", "b+"]);
     let (chain, trees) = ([None, Some(1), Some(2), Some(3)], [None, Some(1), None, Some(3)]);
     assert!(is_harmless([&log(interleaved, chain), &log(in_turn, chain)]));
-    assert_eq!(misdirected([&log(interleaved, chain), &log(in_turn, chain)]), [""; 0]);
+    assert!(!is_harmless([&log(interleaved, trees), &log(in_turn, trees)]));
     assert_eq!(
         misdirected([&log(in_turn, [None, Some(1), Some(1), Some(3)]), &log(in_turn, chain)]),
         ["db: log previous"]

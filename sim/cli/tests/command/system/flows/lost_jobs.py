@@ -22,12 +22,15 @@ class Api(BaseHTTPRequestHandler):
     def do_GET(self):
         # The thread comes between the first read and the last.
         time.sleep(0.2)
-        self.reply({"state": run("SELECT state FROM orders")[0][0]})
+        self.reply({"state": run("SELECT state FROM orders")[-1][0]})
 
     def do_POST(self):
         if WAY == "taken back":
             run("UPDATE orders SET state = 'packing' WHERE state = 'draft'")
-        threading.Timer(0.3, run, ["UPDATE orders SET state = 'shipped'"]).start()
+        if WAY == "in a new row":
+            run("INSERT INTO orders VALUES ('packing')")
+        latest = "(SELECT max(rowid) FROM orders)"
+        threading.Timer(0.3, run, [f"UPDATE orders SET state = 'shipped' WHERE rowid = {latest}"]).start()
         self.reply({})
 
     def reply(self, content):

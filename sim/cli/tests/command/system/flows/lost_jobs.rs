@@ -9,5 +9,7 @@ const VISIT: &str = "[[flow]]\n[[flow.step]]\nmethod = 'POST'\npath = '/ship'\n\
 fn a_job_that_leaves_no_trace_is_lost_and_one_that_is_taken_back_has_failed() {
     let crash = |way, code| trials_of("interruptions", include_str!("lost_jobs.py"), way, VISIT, code);
     assert!(crash("lost", 1).contains("`orders.state` at \"draft\""));
-    assert!(crash("taken back", 0).contains("failed-job"));
+    for way in ["taken back", "in a new row"] {
+        assert!(crash(way, 0).contains("failed-job"), "{way}");
+    }
 }

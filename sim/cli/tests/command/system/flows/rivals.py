@@ -146,6 +146,16 @@ def number(db, text):
     return []
 
 
+def offer(db, text):
+    return rows(db, "UPDATE shop SET calls = ?", int(time.time()) + 10)
+
+
+def accept(db, text):
+    """An offer holds for ten seconds. The bug: the count is read too early."""
+    count = rows(db, "SELECT count(*) + 1 number FROM delivery")[0]["number"]
+    return rows(db, "INSERT INTO delivery SELECT NULL, ? FROM shop WHERE calls > ?", count, time.time())
+
+
 def hold(db, seconds):
     db.execute("INSERT INTO delivery VALUES (NULL, ?)", [int(time.time()) + int(seconds)])
     time.sleep(1)
@@ -203,7 +213,7 @@ def rename(db, text):
 
 
 ACTIONS = [buy, buy_in_turn, choose, claim, close, deliver, edit, edit_all, open_form]
-ACTIONS += [ask, hold, number, refill, rename, sell, share, spin, stamp, weigh]
+ACTIONS += [accept, ask, hold, number, offer, refill, rename, sell, share, spin, stamp, weigh]
 ROUTES = {action.__name__: action for action in ACTIONS}
 ROUTES["restock"] = lambda db, text: rows(db, "UPDATE shop SET stock = stock + 10")
 ROUTES["connect"] = lambda db, text: rows(db, "UPDATE shop SET link = ?", secrets.token_hex(16))

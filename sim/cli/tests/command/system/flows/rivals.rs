@@ -98,6 +98,11 @@ fn a_series_that_begins_at_the_present_second_is_no_clock() {
 }
 
 #[test]
+fn a_count_is_no_clock_because_its_step_cannot_wait() {
+    assert!(race(&["/offer", "/accept"], "hurried", 1).contains("`delivery.amount`"));
+}
+
+#[test]
 fn two_rows_may_share_an_expiry_however_soon_it_is() {
     assert!(!race(&["/hold/17", "/hold/18"], "sound", 0).contains("-damage"));
 }
