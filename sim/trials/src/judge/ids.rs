@@ -134,11 +134,13 @@ impl Judge<'_> {
                 stored.iter().all(|change| is_its_own(change) && masks.is_in_a_swap(change, &stored));
             let in_the_reads =
                 shown.from_each.iter().find(|(own, _)| own == order).map_or(&shown.changes, |it| &it.1);
+            // Only a difference in the reads calls for those of the reference run.
+            let depth = if in_the_reads.is_empty() { self.memory.depth } else { Depth::Shown };
             if !are_mixed_up
                 && masks.is_a_permutation(
                     &stored,
                     in_the_reads,
-                    [&seen.state, &self.reference(order, self.memory.depth)?.state],
+                    [&seen.state, &self.reference(order, depth)?.state],
                 )
             {
                 return Ok(true);

@@ -31,6 +31,7 @@ mod alarm;
 mod batches;
 mod chance;
 mod cookies;
+mod course;
 mod divergence;
 mod draws;
 mod focus;

@@ -72,13 +72,15 @@ impl Masks {
         let columns = Vec::from_iter(counts.chain(serials.filter(|(_, own)| counters::are_successive(own))));
         for ((location, column), _) in columns {
             let [own, later] = states.map(|state| {
-                let rows =
-                    self.written_rows(state, &location.table).into_iter().filter(|(own, _)| *own == location);
+                let rows = self
+                    .written_rows(state, &location.table)
+                    .into_iter()
+                    .filter(|(place, _)| *place == location);
                 let mut all = numbers(&Vec::from_iter(rows.filter_map(|(_, mut row)| row.remove(&column))));
                 all.sort_unstable();
                 all
             });
-            // A run with fewer rows says nothing: its requests may have come too late.
+            // A run with another number of rows says nothing: its requests may have come too late.
             if later.len() == own.len() && later != own {
                 self.columns.entry(location).or_default().insert(column, Mask::New);
             }

@@ -21,7 +21,35 @@ pub(super) struct Links {
     /// The chains that have the same rows in another order. Only a read that joins them can tell whether that matters.
     pub(super) reordered: Vec<Column>,
     /// The ids of the rows, if a join may still give others: a chain is reordered, or a new row has a deleted one's id.
-    pub(super) ids_in_doubt: Option<BTreeSet<String>>,
+    pub(super) ids_in_doubt: Option<KeyValues>,
+}
+
+/// Those of the `columns` that join other rows in the one graph than in the other.
+fn joined_differently(graphs: &[Graph<'_>; 2], columns: &[&Column]) -> Vec<Column> {
+    let differs = |column: &&Column| graphs[0].joins_of(column) != graphs[1].joins_of(column);
+    columns.iter().copied().filter(differs).cloned().collect()
+}
+
+/// The tables whose rows look the same in both graphs.
+fn alike_tables(graphs: &[Graph<'_>; 2]) -> BTreeSet<Location> {
+    let mut tables = BTreeSet::from_iter(graphs[0].nodes.iter().map(|node| node.location.clone()));
+    tables.retain(|table| !table.is_a_list() && graphs[0].looks_in(table) == graphs[1].looks_in(table));
+    tables
+}
+
+/// The foreign keys, other than the `chains`, that join the same rows in another way.
+fn misdirected(mut graphs: [Graph<'_>; 2], chains: &[&Column]) -> Vec<Column> {
+    graphs.iter_mut().for_each(|graph| graph.edges.retain(|edge| !chains.contains(&edge.column)));
+    let edges = graphs.iter().flat_map(|graph| &graph.edges);
+    let columns = Vec::from_iter(BTreeSet::from_iter(edges.map(|edge| edge.column)));
+    for _ in 0..FARTHEST_LINK {
+        let found = joined_differently(&graphs, &columns);
+        if !found.is_empty() {
+            return found;
+        }
+        graphs.iter_mut().for_each(Graph::refine_looks);
+    }
+    Vec::new()
 }
 
 impl Masks {
@@ -63,25 +91,26 @@ impl Masks {
         lost == usual
     }
 
-    /// It leaves out the tables whose rows differ in more than ids, since those differences are reported anyway.
-    pub(super) fn links(&self, states: [&State; 2]) -> Links {
-        let recycled = self.recycled_ids(states);
-        let mut graphs = states.map(|state| Graph::new(self, state, &self.foreign_keys, &recycled));
-        // Like ids, the links of a chain say only in which order the rows have come.
+    /// The foreign keys that string all new rows together in both graphs, from the same start. Like ids, their links say
+    /// only in which order the rows have come.
+    fn chains(&self, graphs: &[Graph<'_>; 2]) -> Vec<&Column> {
         let is_a_chain = |(column, key): &(&Column, &Column)| {
             let [start, usual] = graphs.each_ref().map(|graph| graph.start_of_a_chain(column, key));
             start.is_some() && start == usual
         };
-        let chains = Vec::from_iter(self.foreign_keys.iter().filter(is_a_chain).map(|(column, _)| column));
+        self.foreign_keys.iter().filter(is_a_chain).map(|(column, _)| column).collect()
+    }
+
+    /// It leaves out the tables whose rows differ in more than ids, since those differences are reported anyway.
+    pub(super) fn links(&self, states: [&State; 2]) -> Links {
+        let recycled = self.recycled_ids(states);
+        let mut graphs = states.map(|state| Graph::new(self, state, &self.foreign_keys, &recycled));
+        let chains = self.chains(&graphs);
         graphs.iter_mut().for_each(|graph| graph.set_looks(self, &chains));
-        let differs = |column: &&Column| graphs[0].joins_of(column) != graphs[1].joins_of(column);
-        let mut reordered = Vec::from_iter(chains.iter().copied().filter(differs).cloned());
+        let mut reordered = joined_differently(&graphs, &chains);
         let ids_in_doubt = (!recycled.is_empty() || !reordered.is_empty())
             .then(|| graphs.iter().flat_map(|graph| graph.ids(self)).collect());
-        let mut alike = BTreeSet::from_iter(graphs[0].nodes.iter().map(|node| node.location.clone()));
-        alike.retain(|location| {
-            !location.is_a_list() && graphs[0].looks_in(location) == graphs[1].looks_in(location)
-        });
+        let alike = alike_tables(&graphs);
         reordered.retain(|(location, _)| alike.contains(location));
         let mut renumbered = alike.clone();
         renumbered.retain(|location| self.have_lost_the_same_rows(states, &location.table));
@@ -91,19 +120,7 @@ impl Masks {
                 renumbered.remove(&edge.column.0);
             }
         }
-        let edges = graphs.iter().flat_map(|graph| &graph.edges);
-        let mut columns = BTreeSet::from_iter(edges.map(|edge| edge.column));
-        columns.retain(|column| !chains.contains(column));
-        graphs.iter_mut().for_each(|graph| graph.edges.retain(|edge| columns.contains(edge.column)));
-        for _ in 0..FARTHEST_LINK {
-            let differs = |column: &&Column| graphs[0].joins_of(column) != graphs[1].joins_of(column);
-            let misdirected = Vec::from_iter(columns.iter().copied().filter(differs).cloned());
-            if !misdirected.is_empty() {
-                return Links { renumbered, misdirected, reordered, ids_in_doubt };
-            }
-            graphs.iter_mut().for_each(Graph::refine_looks);
-        }
-        Links { renumbered, misdirected: Vec::new(), reordered, ids_in_doubt }
+        Links { renumbered, misdirected: misdirected(graphs, &chains), reordered, ids_in_doubt }
     }
 
     /// Whether a `change` is in whole rows of a table that the `links` have found only renumbered. A wrong total is not.

@@ -113,10 +113,10 @@ impl<'k> Graph<'k> {
     }
 
     /// The values of all keys and foreign keys.
-    pub(super) fn ids(&self, masks: &Masks) -> impl Iterator<Item = String> {
+    pub(super) fn ids(&self, masks: &Masks) -> impl Iterator<Item = (Column, String)> {
         self.nodes.iter().flat_map(move |Node { location, row, .. }| {
             let cells = row.iter().filter(move |(name, _)| masks.holds_ids(location, name));
-            cells.map(|(_, id)| id.trim_matches('"').to_owned())
+            cells.map(|(name, id)| ((location.clone(), name.clone()), id.trim_matches('"').to_owned()))
         })
     }
 

@@ -7,6 +7,7 @@ mod graph;
 mod order;
 mod pointers;
 mod reuse;
+mod shown_ids;
 mod totals;
 
 use super::change::{Change, differing, is_empty_value};

@@ -3,28 +3,15 @@
 use super::{MISDIRECTED, Masks, surplus};
 use crate::state::rows::{flatten, is_ordered, summary_of};
 use crate::state::{Change, Location, Row, Source, State, Table};
-use seedstorm_protocols::pattern::MASK;
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 
 /// In place of a column, for a list that has the right entries in another order.
 pub(super) const ORDER: &str = "(order)";
 
-/// Whether the `changes` have the same rows on both sides, but for these `ids`.
-fn differ_only_in(ids: &BTreeSet<String>, changes: &[Change]) -> bool {
-    let is_an_id = |value: &str| ids.contains(value) || [MASK, MISDIRECTED].contains(&value);
-    let rest = |row: &Option<Row>| {
-        let cells = row.clone().into_iter().flatten();
-        Row::from_iter(cells.filter(|(_, value)| !is_an_id(value.trim_matches('"'))))
-    };
-    let rows =
-        changes.iter().map(|change| [&change.got, &change.wanted].map(|row| (&change.location, rest(row))));
-    let (got, wanted): (Vec<_>, Vec<_>) = rows.map(Into::into).unzip();
-    surplus([got, wanted]).iter().all(Vec::is_empty)
-}
-
 impl Masks {
     /// Whether the `changes` say only that new rows have got each other's numbers, as those of interleaved requests do.
-    /// The foreign keys in the two `states` must have followed those rows, or else what reads have `shown` may differ only in ids.
+    /// The foreign keys in the two `states` must have followed those rows. Where a join may still give other rows, what the
+    /// reads have `shown` decides.
     pub(crate) fn is_a_permutation(
         &self,
         changes: &[&Change],
@@ -32,17 +19,17 @@ impl Masks {
         states: [&State; 2],
     ) -> bool {
         let links = self.links(states);
-        let is_a_chain = |change: &Change| {
+        let is_in_a_chain = |change: &Change| {
             links.reordered.iter().any(|(location, _)| *location == change.location)
                 && change.is_only_in(|[got, _]| got == MISDIRECTED)
         };
         let is_explained = |change: &&Change| {
-            self.is_in_a_swap(change, changes) || self.is_renumbered(change, &links) || is_a_chain(change)
+            self.is_in_a_swap(change, changes) || self.is_renumbered(change, &links) || is_in_a_chain(change)
         };
         !changes.is_empty()
             && links.misdirected.is_empty()
             && changes.iter().all(is_explained)
-            && links.ids_in_doubt.as_ref().is_none_or(|ids| differ_only_in(ids, shown))
+            && links.ids_in_doubt.as_ref().is_none_or(|ids| self.differ_only_in_ids(ids, shown, states))
     }
 
     /// Whether a `change` and `all` others in its location are only in one column, whose new numbers have changed places.

@@ -132,6 +132,47 @@ fn the_entries_of_a_chain_may_interleave_and_those_of_a_tree_may_not_change_pare
     );
 }
 
+/// A log of two payments, each with its fee, of which a read has `shown` something.
+fn payments(texts: [&str; 4], shown: impl Fn(&[Value], &Value) -> Value) -> State {
+    let entry = |(place, text): (usize, &str)| {
+        let amount = if text.starts_with('a') { 1 } else { 2 };
+        json!({ "id": place + 1, "previous": (place > 0).then_some(place), "text": text, "amount": amount })
+    };
+    let log = Vec::from_iter(texts.into_iter().enumerate().map(entry));
+    let fees = log.iter().filter(|entry| entry["text"].as_str().is_some_and(|text| text.ends_with('+')));
+    let read = json!({ "fees": Vec::from_iter(fees.map(|fee| shown(&log, fee))) });
+    let mut state = tables(&[("log", log.into())]);
+    state.add(Table::read("GET /"), [read.to_string()]);
+    state
+}
+
+#[test]
+fn a_number_that_a_read_takes_from_the_previous_entry_is_no_id_however_small_it_is() {
+    let is_excused = |shown: &dyn Fn(&[Value], &Value) -> Value| {
+        let (got, usual) = (payments(["a", "b", "a+", "b+"], shown), payments(["a", "a+", "b", "b+"], shown));
+        let (shown, stored): (Vec<_>, Vec<_>) =
+            masks().difference(&got, &usual).into_iter().partition(|change| change.source().is_shown());
+        assert!(!shown.is_empty());
+        masks().is_a_permutation(&Vec::from_iter(&stored), &shown, [&got, &usual])
+    };
+    assert!(is_excused(&|_, fee| fee.clone()));
+    assert!(is_excused(&|_, fee| json!({ "of": fee["previous"].to_string(), "name": fee["text"] })));
+    assert!(is_excused(&|_, fee| json!({ "of": fee["previous"], "sum": fee["amount"] })));
+    let parent =
+        |log: &[Value], fee: &Value| log.iter().find(|entry| entry["id"] == fee["previous"]).unwrap().clone();
+    let next = |log: &[Value], fee: &Value| log.iter().find(|entry| entry["previous"] == fee["id"]).cloned();
+    assert!(is_excused(
+        &|log, fee| json!({ "id": fee["id"], "name": fee["text"], "next": next(log, fee).unwrap_or_default()["id"] })
+    ));
+    let label = |fee: &Value| format!("Fee {}", fee["text"]);
+    assert!(is_excused(&|_, fee| json!({ "label": label(fee), "of": fee["previous"] })));
+    assert!(!is_excused(&|log, fee| json!({ "label": label(fee), "total": parent(log, fee)["amount"] })));
+    for extra in 0..3 {
+        let joined = |log: &[Value], fee: &Value| json!({ "name": fee["text"], "total": parent(log, fee)["amount"].as_u64().unwrap() + extra });
+        assert!(!is_excused(&joined), "{extra}");
+    }
+}
+
 #[test]
 fn a_read_shows_a_crossed_key_only_if_it_has_that_key() {
     let read = |lines: [u32; 2]| {
