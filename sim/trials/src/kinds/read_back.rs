@@ -5,6 +5,7 @@ use super::{PlannedScene, lock_gap};
 use crate::judge::{Asked, Judge, allowed};
 use crate::observation::{Answer, Observation};
 use crate::scene::{Fault, InjectionPoint, Request, Scene};
+use crate::state::Change;
 use seedstorm_protocols::trace::{Act, Event};
 
 /// Whether a reply has something of its own that the `other` lacks: a value for later steps, or a text of its request.
@@ -17,20 +18,31 @@ fn has_its_own(answer: &Answer, other: &Answer) -> bool {
         || answer.cells.difference(&other.cells).any(|(_, value)| was_sent(value))
 }
 
+/// Whether a `change` replaces a text that only the first of two replies has.
+fn overwrites_the_first(change: &Change, [first, second]: [&Answer; 2]) -> bool {
+    let own = || first.cells.difference(&second.cells).map(|(_, value)| value);
+    change.is_partly_in(|[_, old]| old.starts_with('"') && own().any(|value| value == old))
+}
+
 /// Whether each request of an order adds a row, and gets a reply of its own. After two edits of one row, both users may
-/// rightly see the last, and a list that grows is no entry.
+/// rightly see the last, even if each edit adds to a history. A list that grows is no entry either.
 fn makes_two_entries(judge: &Judge<'_>, order: &[Request]) -> Asked<bool> {
     let [first, second] = order else { return Ok(false) };
     let answers = &judge.reference(order, judge.memory.depth)?.get().answers;
     let adds_a_row = |before, request| -> Asked<bool> {
         Ok(judge.effect_of(before, request)?.iter().any(|change| change.wanted.is_none()))
     };
+    let is_an_edit = || -> Asked<bool> {
+        let effect = judge.effect_of(Some(first), second)?;
+        Ok(effect.iter().any(|change| overwrites_the_first(change, [&answers[0], &answers[1]])))
+    };
     Ok(answers.iter().all(|answer| answer.is_success)
         && has_its_own(&answers[0], &answers[1])
         && has_its_own(&answers[1], &answers[0])
         && answers[1].rows == judge.reference(&order[1..], judge.memory.depth)?.answers[0].rows
         && adds_a_row(None, first)?
-        && adds_a_row(Some(first), second)?)
+        && adds_a_row(Some(first), second)?
+        && !is_an_edit()?)
 }
 
 /// The race whose first request is held at the first read after its last commit.
