@@ -30,8 +30,9 @@ fn is_close(one: f64, other: f64) -> bool {
 }
 
 /// The shapes of the write locks of SQLite, and of the statements on the tables that a run writes to. A lock that is tried many
-/// times counts once.
-fn work_of(run: Seen<'_>) -> Vec<&str> {
+/// times counts once. Unless the run `has_a_point`, its requests meet and repeat their statements in another way each time, so
+/// then neither order nor number counts.
+fn work_of(run: Seen<'_>, has_a_point: bool) -> Vec<&str> {
     let events = &run.get().events;
     let is_written = |table| events.iter().any(|event| event.statement.writes.contains(table));
     let work = events.iter().filter(|event| {
@@ -39,6 +40,9 @@ fn work_of(run: Seen<'_>) -> Vec<&str> {
             || event.statement.writes.iter().chain(&event.statement.reads).any(is_written)
     });
     let mut shapes = Vec::from_iter(work.map(Event::shape));
+    if !has_a_point {
+        shapes.sort_unstable();
+    }
     shapes.dedup();
     shapes
 }
@@ -127,7 +131,8 @@ impl Judge<'_> {
         let may_be_drawn =
             |change: &Change| change.is_only_in(|[got, wanted]| wanted.contains(MASK) && !got.contains(MASK));
         // Requests that are not held meet in another way each time. If they store all, other scenes hold them.
-        let is_repeatable = scene.point.is_some() || self.is_all_stored();
+        let has_a_point = scene.point.is_some();
+        let is_repeatable = has_a_point || self.is_all_stored();
         if seen.has_a_start || !is_repeatable || !damage.changes.iter().all(may_be_drawn) {
             return Ok(false);
         }
@@ -136,7 +141,7 @@ impl Judge<'_> {
             let again = self.see(&Scene { spares_the_stores: true, ..after_another_visit(scene, salt) })?;
             // A restart may have emptied a cache, lost what the requests need, or moved the injection point.
             if have_the_same_statuses([seen, again])
-                && work_of(seen) == work_of(again)
+                && work_of(seen, has_a_point) == work_of(again, has_a_point)
                 && self.nearest(again, (orders, Depth::Shown), &is_the_same)?.changes.is_empty()
                 && !self.returns_after_the_whole_visit(scene, damage, salt)?
             {

@@ -138,7 +138,8 @@ impl<'a, L: Lab> Player<'a, L> {
 
     async fn play_for_its_state(mut self, scene: &Scene) -> Result<Observation, L::Halt> {
         let (lab, mut seen, first_starts) = (self.lab, Observation::default(), self.lab.starts());
-        let mut walk = self.prepare(scene).await?;
+        self.prepare(scene).await?;
+        let mut walk = self.walk.clone();
         let (began, starts) = (Instant::now(), lab.starts());
         lab.with_trace(|trace| trace.take());
         lab.set_trap(scene.point.clone().map(|point| (point, scene.fault().unwrap_or(Fault::Hold))));
@@ -217,8 +218,9 @@ impl<'a, L: Lab> Player<'a, L> {
             .map(|(machine, _)| self.lab.machines()[machine].clone())
     }
 
-    /// Does what a variation does before the first request, and gives what the first user has then.
-    async fn prepare(&mut self, scene: &Scene) -> Result<Walk, L::Halt> {
+    /// Does what a variation does before the first request. If that may end a session, each user logs in again, and
+    /// repeats the steps that the scene asks for.
+    async fn prepare(&mut self, scene: &Scene) -> Result<(), L::Halt> {
         let lab = self.lab;
         match scene.variation {
             Variation::OtherRandomness => {
@@ -244,13 +246,13 @@ impl<'a, L: Lab> Player<'a, L> {
             }
             _ => {}
         }
-        if !matches!(scene.variation, Variation::RestartedBefore(_) | Variation::ADayLater) {
-            return Ok(self.walk.clone());
+        if matches!(scene.variation, Variation::RestartedBefore(_) | Variation::ADayLater) {
+            if let Some(second) = self.second_user() {
+                self.second = Some(second.logged_in_again(scene).await);
+            }
+            self.walk = self.logged_in_again(scene).await;
         }
-        if let Some(second) = self.second_user() {
-            self.second = Some(second.logged_in_again(scene).await);
-        }
-        Ok(self.logged_in_again(scene).await)
+        Ok(())
     }
 
     /// The first start, and the way from there to the step.

@@ -38,7 +38,8 @@ impl<L: Lab> Player<'_, L> {
                 true => (self.rehearsal.repeatable_before(self.step), Depth::Stored),
                 false => (self.rehearsal.unstored_commands_before(self.step), scene.depth),
             };
-            steps.retain(|step| !scene.spares_the_stores || !self.rehearsal.writes(*step));
+            let stores = |step: usize| self.rehearsal.writes(step) && self.rehearsal.changes_data(step);
+            steps.retain(|step| !scene.spares_the_stores || !stores(*step));
             self.start_over(&steps, &mut walk, depth).await;
         }
         if is_logged_out || scene.reloads_first {
@@ -69,7 +70,7 @@ impl<L: Lab> Player<'_, L> {
         have_all_worked
     }
 
-    /// Gives `walk` the values that the user has had from these steps before the trial.
+    /// Gives `walk` the values that the user has had from these steps before the scene's first request.
     fn restore_the_values_of(&self, givers: impl Iterator<Item = usize>, walk: &mut Walk) {
         for step in givers.map(|giver| &self.lab.steps()[giver]) {
             for name in &step.gives {

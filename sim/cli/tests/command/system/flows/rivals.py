@@ -26,8 +26,10 @@ CREATE TABLE IF NOT EXISTS entry (id INTEGER PRIMARY KEY, previous REFERENCES en
 """
 TABLES = ("shop", "sale", "delivery", "tag", "chosen", "ticket", "entry")
 ANSWERS = "SELECT a.text, q.text question FROM entry a JOIN entry q ON q.id = a.previous WHERE a.text LIKE 'answer%'"
+LENGTHS = f"SELECT text, length(question) - instr(question, 'for') - 3 letters FROM ({ANSWERS})"
 guard = threading.Lock()
 cache = {}
+sessions = set()
 # As a generator in memory may: the first process draws a blank for its second request, in each of its forks.
 blanks = [] if os.path.exists("/data/app.db") else [False, True]
 
@@ -187,14 +189,26 @@ def share(db, text):
     return []
 
 
+def pick(db, text):
+    cache["colour"] = text
+    return []
+
+
 def spin(db, text):
+    if "picked" in WAY and "colour" not in cache:
+        return []
     coupon = None if blanks and blanks.pop(0) else secrets.token_hex(16)
-    db.execute("INSERT OR IGNORE INTO ticket VALUES ('monday', ?)", [coupon if WAY == "chance" else None])
-    if WAY == "lost":
+    db.execute("INSERT OR IGNORE INTO ticket VALUES ('monday', ?)", [coupon if "chance" in WAY else None])
+    if "lost" in WAY:
         # The bug: it gives the coupon only if nobody has sold anything in between.
         db.execute("INSERT INTO sale (item) VALUES ('spin')")
         db.execute("UPDATE ticket SET coupon = ? WHERE (SELECT count(*) FROM sale) = 1", [secrets.token_hex(16)])
     return []
+
+
+def log_in(db, text):
+    sessions.add(session := secrets.token_hex(16))
+    return {"session": session}
 
 
 def sell(db, text):
@@ -208,12 +222,14 @@ def sell(db, text):
 
 
 def rename(db, text):
+    if WAY == "history":
+        db.execute("INSERT INTO sale (item) VALUES ('edited')")
     db.execute("UPDATE shop SET motto = ?", [text])
     return rows(db, "SELECT motto FROM shop")[0]
 
 
 ACTIONS = [buy, buy_in_turn, choose, claim, close, deliver, edit, edit_all, open_form]
-ACTIONS += [accept, ask, hold, number, offer, refill, rename, sell, share, spin, stamp, weigh]
+ACTIONS += [accept, ask, hold, log_in, number, offer, pick, refill, rename, sell, share, spin, stamp, weigh]
 ROUTES = {action.__name__: action for action in ACTIONS}
 ROUTES["restock"] = lambda db, text: rows(db, "UPDATE shop SET stock = stock + 10")
 ROUTES["connect"] = lambda db, text: rows(db, "UPDATE shop SET link = ?", secrets.token_hex(16))
@@ -223,17 +239,24 @@ ROUTES["reopen"] = lambda db, text: rows(db, "UPDATE shop SET is_open = 1")
 
 
 class Api(BaseHTTPRequestHandler):
+    def is_logged_out(self):
+        return "session" in WAY and self.path != "/log_in" and self.headers["x-session"] not in sessions
+
     def do_GET(self):
+        if self.is_logged_out():
+            return self.reply(401, {})
         # As a tip of the day does, it takes a number from the generator of the writes.
         random.random()
         with connect() as db:
             if self.path == "/form":
                 cache.update(rows(db, "SELECT link FROM shop")[0])
-            if self.path == "/answers":
-                return self.reply(200, rows(db, ANSWERS))
+            if self.path in ("/answers", "/lengths"):
+                return self.reply(200, rows(db, ANSWERS if self.path == "/answers" else LENGTHS))
             return self.reply(200, {name: rows(db, f"SELECT * FROM {name}") for name in TABLES})
 
     def do_POST(self):
+        if self.is_logged_out():
+            return self.reply(401, {})
         route, _, text = self.path[1:].partition("/")
         try:
             with connect() as db:
@@ -255,6 +278,6 @@ class ForkingServer(ForkingMixIn, HTTPServer):
 # It stays open beside threads, so that the log is not removed after each request. It must not cross a fork.
 with connect() as first:
     first.executescript(SCHEMA)
-    if WAY not in ("latest", "own", "count", "list"):
+    if WAY not in ("latest", "own", "history", "count", "list"):
         ThreadingHTTPServer(("0.0.0.0", 8080), Api).serve_forever()
 ForkingServer(("0.0.0.0", 8080), Api).serve_forever()

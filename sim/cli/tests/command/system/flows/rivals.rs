@@ -42,6 +42,21 @@ fn an_empty_value_in_place_of_a_drawn_one_fails_only_if_it_repeats_after_a_resta
 }
 
 #[test]
+fn a_race_that_is_repeated_after_a_restart_has_a_new_session() {
+    let with_a_session = |step: &str| format!("{step}headers.x-session = '${{session}}'\n");
+    let steps = posts(&["/log_in"]) + "extract.session = '/session'\n";
+    let steps = steps + &with_a_session(&posts(&["/spin"])) + &with_a_session(READ);
+    assert!(visit(&steps, "chance in a session", 0).contains("did not repeat"));
+    assert!(visit(&steps, "lost in a session", 1).contains("`ticket.coupon` at null"));
+}
+
+#[test]
+fn a_race_that_is_repeated_after_a_restart_follows_the_steps_that_store_nothing() {
+    assert!(race(&["/pick/red", "/spin"], "picked chance", 0).contains("did not repeat"));
+    assert!(race(&["/pick/red", "/spin"], "picked and lost", 1).contains("`ticket.coupon` at null"));
+}
+
+#[test]
 fn a_total_that_looks_drawn_with_one_key_is_still_checked_with_two() {
     for (way, code) in [("stale", 1), ("stale and secret", 1), ("sound", 0), ("sound and secret", 0)] {
         let screen = race(&["/deliver/9c9e6679-7425-40de-944b-e07fc1f90ae7"], way, code);
@@ -115,6 +130,12 @@ fn the_entries_of_a_chain_may_interleave_unless_a_read_joins_them() {
 }
 
 #[test]
+fn a_joined_number_that_equals_an_id_is_still_compared() {
+    let steps = posts(&["/ask/a", "/ask/bo"]) + "[[flow.step]]\npath = '/lengths'\n";
+    assert!(visit(&steps, "sound", 1).contains("letters"));
+}
+
+#[test]
 fn two_requests_that_replace_their_rows_may_get_the_ids_of_the_old_ones() {
     let paths = ["/refill/ann-pen", "/refill/bob-pen", "/refill/ann-ink", "/refill/bob-ink"];
     assert!(!race(&paths, "sound", 0).contains("-damage"));
@@ -150,7 +171,9 @@ fn two_requests_that_get_the_same_new_entry_are_warned_of() {
 
 #[test]
 fn both_replies_may_show_the_last_edit_the_last_count_or_the_whole_list() {
-    assert!(!race(&["/rename/lamp", "/rename/desk"], "own", 0).contains("both-accepted"));
+    for way in ["own", "history"] {
+        assert!(!race(&["/rename/lamp", "/rename/desk"], way, 0).contains("both-accepted"), "{way}");
+    }
     assert!(!race(&["/sell/lamp", "/sell/desk"], "count", 0).contains("both-accepted"));
     assert!(!race_of_a_linked_sale("/0/id", "list").contains("both-accepted"));
 }
