@@ -7,6 +7,8 @@ use crate::state::{Change, Location, Row, State};
 use seedstorm_protocols::pattern::MASK;
 use std::collections::BTreeSet;
 
+const NULL: &str = "null";
+
 /// A read may have a number as a text, or the reverse.
 fn plain(value: &str) -> &str {
     value.trim_matches('"')
@@ -30,9 +32,10 @@ fn value_of<'r>(row: &'r Row, name: &str) -> Option<&'r str> {
     row.get(name).map(|value| plain(value))
 }
 
-fn values_in(state: &State, (location, name): &Column) -> BTreeSet<String> {
+/// The values of a column, without the nulls.
+fn values_in(state: &State, (location, name): &Column) -> Vec<String> {
     let rows = rows_in(state, location);
-    let values = rows.iter().filter_map(|row| value_of(row, name)).filter(|value| *value != "null");
+    let values = rows.iter().filter_map(|row| value_of(row, name)).filter(|value| *value != NULL);
     values.map(str::to_owned).collect()
 }
 
@@ -55,9 +58,11 @@ impl Masks {
         let columns = names.into_iter().map(|name| (table.clone(), name));
         let mut data =
             columns.filter(|column| !self.holds_ids(table, &column.1) && self.mask_of(column).is_none());
-        data.any(|column| {
-            states.iter().all(|state| values_in(state, shown).is_subset(&values_in(state, &column)))
-        })
+        let is_covered = |state: &State, column: &Column| {
+            let stored = BTreeSet::from_iter(values_in(state, column));
+            values_in(state, shown).iter().all(|value| stored.contains(value))
+        };
+        data.any(|column| states.iter().all(|state| is_covered(state, &column)))
     }
 
     /// Whether the `changes` in the reads of two `states` have the same rows on both sides, but for masked values and the
@@ -69,7 +74,7 @@ impl Masks {
         states: [&State; 2],
     ) -> bool {
         let keys = BTreeSet::from_iter(written.iter().map(|(key, _)| key));
-        let ids = BTreeSet::from_iter(written.iter().map(|(_, id)| id.as_str()));
+        let ids = BTreeSet::from_iter(written.iter().map(|(_, id)| id.as_str()).filter(|id| *id != NULL));
         let mut id_columns = BTreeSet::<Column>::new();
         for change in changes {
             let cells = change.got.iter().chain(&change.wanted).flatten();
@@ -81,15 +86,17 @@ impl Masks {
             links.any(|link| states.iter().all(|state| shows_the_key(state, shown, [key, link], &ids)))
         };
         id_columns.retain(|shown| {
-            keys.iter().any(|key| shows(shown, key))
+            // Another row may be at the end of a chain, and have its null. But no id may come in addition.
+            values_in(states[0], shown).len() == values_in(states[1], shown).len()
+                && keys.iter().any(|key| shows(shown, key))
                 && !keys.iter().any(|(table, _)| self.may_show_data_of(table, shown, states))
         });
         let rest = |location: &Location, row: &Option<Row>| {
             let mut rest = row.clone().unwrap_or_default();
             rest.retain(|name, value| {
-                let is_an_id =
-                    ids.contains(plain(value)) && id_columns.contains(&(location.clone(), name.clone()));
-                !is_an_id && plain(value) != MASK
+                let (value, column) = (plain(value), (location.clone(), name.clone()));
+                let is_an_id = id_columns.contains(&column) && (ids.contains(value) || value == NULL);
+                !is_an_id && value != MASK
             });
             (location.clone(), rest)
         };

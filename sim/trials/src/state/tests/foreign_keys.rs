@@ -96,15 +96,15 @@ fn new_ids_do_not_excuse_an_old_row_that_only_one_run_has_deleted() {
 
 #[test]
 fn a_new_row_may_get_the_id_of_a_deleted_one_unless_a_read_shows_what_it_inherits() {
-    let customer = |id: u32, name: &str, credit: u32| {
+    let customer = |id: u32, name: &str, credit: Option<u32>| {
         let mut state = tables(&[("customers", json!([{ "id": id, "name": name }]))]);
         state.add(Table::read("GET /"), [json!({ "id": id, "credit": credit }).to_string()]);
         state
     };
-    let mut masks = masks_after(&customer(1, "Ann", 500));
+    let mut masks = masks_after(&customer(1, "Ann", Some(500)));
     masks.declared_ids = BTreeSet::from([(Table::stored("db", "customers"), "id".to_owned())]).into();
-    for (credit, is_harmless) in [(0, true), (500, false)] {
-        let (got, usual) = (customer(1, "Bob", credit), customer(2, "Bob", 0));
+    for (credit, is_harmless) in [(None, true), (Some(500), false), (Some(1), false)] {
+        let (got, usual) = (customer(1, "Bob", credit), customer(2, "Bob", None));
         let (shown, stored): (Vec<_>, Vec<_>) =
             masks.difference(&got, &usual).into_iter().partition(|change| change.source().is_shown());
         assert_eq!(masks.is_a_permutation(&Vec::from_iter(&stored), &shown, [&got, &usual]), is_harmless);
