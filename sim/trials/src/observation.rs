@@ -117,7 +117,11 @@ impl Refusal {
 
     pub(crate) fn fits(&self, answer: &Answer) -> bool {
         let columns = answer.columns();
-        (self.status, &self.location) == (answer.status, &answer.location)
+        // One step may follow the redirect to the login, and another stop at it. Only the place is the same for both.
+        let redirects = |status: Option<u16>| status.is_some_and(|status| status / 100 == 3);
+        let is_the_same_detour = self.is_explicit() && redirects(self.status) != redirects(answer.status);
+        (self.status == answer.status || self.location.is_some() && is_the_same_detour)
+            && self.location == answer.location
             && self.has.iter().all(|it| columns.contains(it))
             && !self.lacks.iter().any(|it| columns.contains(it))
     }
@@ -224,5 +228,26 @@ impl Observation {
 
     pub(crate) fn has_lost(&self, read: &str, other: &Observation) -> bool {
         (self.turned_away.get(read), other.turned_away.get(read)) == (Some(&true), Some(&false))
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn answer(status: u16, location: Option<&str>) -> Answer {
+        Answer { status: Some(status), location: location.map(str::to_owned), ..Answer::default() }
+    }
+
+    #[test]
+    fn a_redirect_to_the_login_is_a_refusal_whether_or_not_it_is_followed() {
+        for learned in [200, 303] {
+            let refusal = Refusal::between(&answer(200, None), &answer(learned, Some("/login"))).unwrap();
+            for status in [200, 303] {
+                assert!(refusal.fits(&answer(status, Some("/login"))), "{learned} {status}");
+                assert!(!refusal.fits(&answer(status, Some("/orders"))), "{learned} {status}");
+                assert!(!refusal.fits(&answer(status, None)), "{learned} {status}");
+            }
+        }
     }
 }
