@@ -118,8 +118,8 @@ impl Refusal {
     pub(crate) fn fits(&self, answer: &Answer) -> bool {
         let columns = answer.columns();
         // One step may follow the redirect to the login, and another stop at it. Only the place is the same for both.
-        let redirects = |status: Option<u16>| status.is_some_and(|status| status / 100 == 3);
-        let is_the_same_detour = self.is_explicit() && redirects(self.status) != redirects(answer.status);
+        let is_the_same_detour =
+            self.is_explicit() && is_a_redirect(self.status) != is_a_redirect(answer.status);
         (self.status == answer.status || self.location.is_some() && is_the_same_detour)
             && self.location == answer.location
             && self.has.iter().all(|it| columns.contains(it))
@@ -132,6 +132,11 @@ impl Refusal {
             && self.has.is_empty()
             && self.lacks.is_empty()
     }
+}
+
+/// A 304 leads nowhere: it confirms the client's copy.
+pub(crate) fn is_a_redirect(status: Option<u16>) -> bool {
+    status.is_some_and(|status| status / 100 == 3 && status != 304)
 }
 
 /// What was seen of the application's service.

@@ -1,7 +1,7 @@
 //! What the visit does without faults, as the experiments have found it. Plain data.
 
 use crate::lab::{Asset, StoreLocations};
-use crate::observation::{Answer, Refusal};
+use crate::observation::{Answer, Refusal, is_a_redirect};
 use seedstorm_protocols::trace::{Act, Event};
 use seedstorm_protocols::{Statement, sqlite};
 use serde::{Deserialize, Serialize};
@@ -109,7 +109,7 @@ pub(crate) struct StepProfile {
 
 impl StepProfile {
     pub(crate) fn redirects(&self) -> bool {
-        self.status.is_some_and(|status| status / 100 == 3 && status != 304)
+        is_a_redirect(self.status)
     }
 
     pub(crate) fn may_write(&self) -> bool {

@@ -3,7 +3,7 @@
 use super::references::MaskSource;
 use super::{Asked, Damage, Judge, Seen, is_stored};
 use crate::scene::{Depth, Order, Request, Scene, Variation};
-use crate::state::{Change, ForeignKeys, Guesses, Location, Masks, REPEATED, Table};
+use crate::state::{Change, ForeignKeys, Guesses, Location, Masks, Permutation, REPEATED, Table, Turns};
 use seedstorm_protocols::pattern::{MASK, has_digit};
 use seedstorm_protocols::trace::{Act, Event};
 use std::collections::BTreeSet;
@@ -124,29 +124,37 @@ impl Judge<'_> {
         let masks = self.masks(self.memory.depth)?;
         for (order, changes) in &first.from_each {
             let stored = Vec::from_iter(changes.iter().filter(|change| is_stored(change)));
-            // A number that stays with its row when the requests change places was not handed out in turn.
-            let is_its_own = |change: &&Change| {
+            let is_in_both_orders = |change: &Change| {
                 first.from_each.iter().any(|(other, changes)| {
                     other.iter().rev().eq(order) && other != order && changes.contains(change)
                 })
             };
-            let are_mixed_up =
-                stored.iter().all(|change| is_its_own(change) && masks.is_in_a_swap(change, &stored));
             let in_the_reads =
                 shown.from_each.iter().find(|(own, _)| own == order).map_or(&shown.changes, |it| &it.1);
             // Only a difference in the reads calls for those of the reference run.
             let depth = if in_the_reads.is_empty() { self.memory.depth } else { Depth::Shown };
-            if !are_mixed_up
-                && masks.is_a_permutation(
-                    &stored,
-                    in_the_reads,
-                    [&seen.state, &self.reference(order, depth)?.state],
-                )
-            {
+            let states = [&seen.state, &self.reference(order, depth)?.state];
+            let is_harmless = match masks.permutation(&stored, states, is_in_both_orders) {
+                Some(Permutation::InDoubt(ids)) if !in_the_reads.is_empty() => {
+                    masks.differ_only_in_ids(&ids, in_the_reads, states, &self.turns(order)?)
+                }
+                permutation => permutation.is_some(),
+            };
+            if is_harmless {
                 return Ok(true);
             }
         }
         Ok(false)
+    }
+
+    /// The runs that show which numbers in the reads stay with a request of the `order`, wherever it stands.
+    fn turns(&self, order: &[Request]) -> Asked<Turns<'_>> {
+        let state = |requests: &[Request]| Ok(&self.reference(requests, Depth::Shown)?.get().state);
+        let mut orders = Vec::new();
+        for requests in [order.to_vec(), order.iter().rev().cloned().collect()] {
+            orders.push([state(&requests[..requests.len().min(1)])?, state(&requests)?]);
+        }
+        Ok(Turns { before: state(&[])?, orders })
     }
 
     pub(super) fn declared_ids(&self) -> BTreeSet<(Table, String)> {

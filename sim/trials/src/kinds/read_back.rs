@@ -5,7 +5,7 @@ use super::{PlannedScene, lock_gap};
 use crate::judge::{Asked, Judge, allowed};
 use crate::observation::{Answer, Observation};
 use crate::scene::{Fault, InjectionPoint, Request, Scene};
-use crate::state::Change;
+use crate::state::{Change, as_a_cell};
 use seedstorm_protocols::trace::{Act, Event};
 
 /// Whether a reply has something of its own that the `other` lacks: a value for later steps, or a text of its request.
@@ -21,7 +21,28 @@ fn has_its_own(answer: &Answer, other: &Answer) -> bool {
 /// Whether a `change` replaces a text that only the first of two replies has.
 fn overwrites_the_first(change: &Change, [first, second]: [&Answer; 2]) -> bool {
     let own = || first.cells.difference(&second.cells).map(|(_, value)| value);
-    change.is_partly_in(|[_, old]| old.starts_with('"') && own().any(|value| value == old))
+    change.is_partly_in(|[_, old]| old.starts_with('"') && own().any(|value| *value == as_a_cell(old)))
+}
+
+/// How many of the names and values of a changed row a reply has.
+fn likeness(change: &Change, answer: &Answer) -> usize {
+    let has_the_name = |name: &&String| {
+        answer.cells.iter().any(|(column, _)| column.rsplit([' ', '.']).next() == Some(name))
+    };
+    let has_the_value = |value: &String| answer.cells.iter().any(|(_, own)| own == value);
+    change.got.as_ref().map_or(0, |row| {
+        row.keys().filter(has_the_name).count()
+            + row.values().map(|it| as_a_cell(it)).filter(has_the_value).count()
+    })
+}
+
+/// Whether the second of two `answers` is about a row that its `effect` overwrites, and not about one that it adds. A new
+/// entry may overwrite a text too, as a post does the latest title of its forum.
+fn is_an_edit(effect: &[Change], answers: [&Answer; 2]) -> bool {
+    let likest = |holds: &dyn Fn(&Change) -> bool| {
+        effect.iter().filter(|change| holds(change)).map(|change| likeness(change, answers[1])).max()
+    };
+    likest(&|change| overwrites_the_first(change, answers)) >= likest(&|change| change.wanted.is_none())
 }
 
 /// Whether each request of an order adds a row, and gets a reply of its own. After two edits of one row, both users may
@@ -32,17 +53,13 @@ fn makes_two_entries(judge: &Judge<'_>, order: &[Request]) -> Asked<bool> {
     let adds_a_row = |before, request| -> Asked<bool> {
         Ok(judge.effect_of(before, request)?.iter().any(|change| change.wanted.is_none()))
     };
-    let is_an_edit = || -> Asked<bool> {
-        let effect = judge.effect_of(Some(first), second)?;
-        Ok(effect.iter().any(|change| overwrites_the_first(change, [&answers[0], &answers[1]])))
-    };
     Ok(answers.iter().all(|answer| answer.is_success)
         && has_its_own(&answers[0], &answers[1])
         && has_its_own(&answers[1], &answers[0])
         && answers[1].rows == judge.reference(&order[1..], judge.memory.depth)?.answers[0].rows
         && adds_a_row(None, first)?
         && adds_a_row(Some(first), second)?
-        && !is_an_edit()?)
+        && !is_an_edit(&judge.effect_of(Some(first), second)?, [&answers[0], &answers[1]]))
 }
 
 /// The race whose first request is held at the first read after its last commit.

@@ -22,9 +22,10 @@ pub(crate) use change::{Change, is_empty_value};
 pub(crate) use counters::{SkippedIds, split as split_number};
 pub(crate) use location::{CALLS, Location, Source, Table};
 pub(crate) use masks::{
-    Deadline, ForeignKeys, Guesses, MISDIRECTED, Masks, Nominee, REPEATED, column_name, precision_s, touches,
+    Deadline, ForeignKeys, Guesses, MISDIRECTED, Masks, Nominee, Permutation, REPEATED, Turns, column_name,
+    precision_s, touches,
 };
-pub(crate) use rows::{Cells, Row, cells_of, count_results, count_rows, of_body};
+pub(crate) use rows::{Cells, Row, as_a_cell, cells_of, count_results, count_rows, of_body};
 use serde::{Deserialize, Deserializer, Serialize, Serializer};
 use serde_json::{Value, json};
 pub(crate) use shapes::{Shape, another, has_date};

@@ -167,11 +167,13 @@ pub(crate) fn cells_of(body: &[u8]) -> Cells {
     let mut cells = Cells::new();
     for (list, row) in flatten(&of_body(body).to_string()) {
         for (column, value) in row.into_iter().filter(|(_, value)| value != "null") {
-            cells.insert((
-                format!("{list} {column}"),
-                if value.starts_with('"') { without_numbers(&value) } else { value },
-            ));
+            cells.insert((format!("{list} {column}"), as_a_cell(&value)));
         }
     }
     cells
+}
+
+/// A value of a row as [`cells_of`] has it.
+pub(crate) fn as_a_cell(value: &str) -> String {
+    if value.starts_with('"') { without_numbers(value) } else { value.to_owned() }
 }

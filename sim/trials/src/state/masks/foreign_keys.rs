@@ -64,21 +64,30 @@ impl Masks {
         self.is_a_key(location, name) || self.foreign_keys.contains_key(&(location.clone(), name.to_owned()))
     }
 
-    /// The old ids whose rows one state has deleted, and that the other has given to new rows, as SQLite does.
+    /// Whether the first of two sets of `ids` has gone further in a `key` that neither counts nor is joined. Requests that
+    /// replace a row one by one each give it the same id, but one that overtakes a deletion takes the next.
+    fn has_skipped_an_id(&self, key: &Column, ids: &[BTreeSet<String>; 2]) -> bool {
+        let [own, usual] = ids.each_ref().map(|ids| ids.iter().filter_map(|id| id.parse::<u64>().ok()).max());
+        let is_joined = self.foreign_keys.iter().any(|(from, to)| from.0 == key.0 || to.0 == key.0);
+        own > usual && self.mask_of(key).is_none() && !is_joined
+    }
+
+    /// The ids of deleted rows that only one state has given to new rows, as SQLite does.
     fn recycled_ids(&self, states: [&State; 2]) -> KeyValues {
         let declared =
             self.declared_ids.iter().map(|(table, name)| (Location::new(table, String::new()), name.clone()));
         let mut recycled = KeyValues::new();
         for column in declared.filter(|(location, name)| self.is_a_key(location, name)) {
             let (location, name) = &column;
-            let [one, other] = states.map(|state| {
+            let ids = states.map(|state| {
                 let rows = self.written_rows(state, &location.table).into_iter();
-                let ids =
-                    rows.filter(|(own, _)| own == location).filter_map(|(_, mut row)| row.remove_entry(name));
-                BTreeSet::from_iter(ids.filter(|cell| !self.is_new(location, cell)).map(|(_, id)| id))
+                rows.filter(|(own, _)| own == location).filter_map(|(_, mut row)| row.remove(name)).collect()
             });
-            if one != other && self.have_lost_the_same_rows(states, &location.table) {
-                recycled.extend((&one ^ &other).into_iter().map(|id| (column.clone(), id)));
+            let has_skipped = self.has_skipped_an_id(&column, &ids);
+            let mut differing = &ids[0] ^ &ids[1];
+            differing.retain(|id| has_skipped || !self.is_new(location, &(name.clone(), id.clone())));
+            if !differing.is_empty() && self.have_lost_the_same_rows(states, &location.table) {
+                recycled.extend(differing.into_iter().map(|id| (column.clone(), id)));
             }
         }
         recycled

@@ -8,7 +8,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::hash::{DefaultHasher, Hash, Hasher};
 
 /// Values of keys, each with its column.
-pub(super) type KeyValues = BTreeSet<(Column, String)>;
+pub(crate) type KeyValues = BTreeSet<(Column, String)>;
 
 /// A row that the step has added or changed.
 pub(super) struct Node {

@@ -1,5 +1,6 @@
 //! Differences in nothing but order: that of the entries of a list, and that in which new rows have got their ids.
 
+use super::graph::KeyValues;
 use super::{MISDIRECTED, Masks, surplus};
 use crate::state::rows::{flatten, is_ordered, summary_of};
 use crate::state::{Change, Location, Row, Source, State, Table};
@@ -8,32 +9,44 @@ use std::collections::BTreeMap;
 /// In place of a column, for a list that has the right entries in another order.
 pub(super) const ORDER: &str = "(order)";
 
+/// New rows have got each other's numbers, as those of interleaved requests do.
+pub(crate) enum Permutation {
+    Harmless,
+    /// A join by these ids may give other rows now, so the reads decide.
+    InDoubt(KeyValues),
+}
+
 impl Masks {
-    /// Whether the `changes` say only that new rows have got each other's numbers, as those of interleaved requests do.
-    /// The foreign keys in the two `states` must have followed those rows. Where a join may still give other rows, what the
-    /// reads have `shown` decides.
-    pub(crate) fn is_a_permutation(
+    /// `None` if the `changes` are more than a permutation, or if the foreign keys in the two `states` have not followed
+    /// the rows. A number that `stays` with its row when the requests change places was not handed out in turn, so it
+    /// must not move.
+    pub(crate) fn permutation(
         &self,
         changes: &[&Change],
-        shown: &[Change],
         states: [&State; 2],
-    ) -> bool {
+        stays: impl Fn(&Change) -> bool,
+    ) -> Option<Permutation> {
         let links = self.links(states);
-        let is_in_a_chain = |change: &Change| {
-            links.reordered.iter().any(|(location, _)| *location == change.location)
-                && change.is_only_in(|[got, _]| got == MISDIRECTED)
-        };
+        let has_a_chain =
+            |change: &Change| links.reordered.iter().any(|(location, _)| *location == change.location);
+        let is_in_a_chain =
+            |change: &Change| has_a_chain(change) && change.is_only_in(|[got, _]| got == MISDIRECTED);
+        // The entries of a chain may look the same for both requests, and then their links stay too.
+        let are_mixed_up = changes
+            .iter()
+            .all(|change| stays(change) && self.is_in_a_swap(change, changes) && !has_a_chain(change));
         let is_explained = |change: &&Change| {
             self.is_in_a_swap(change, changes) || self.is_renumbered(change, &links) || is_in_a_chain(change)
         };
-        !changes.is_empty()
+        (!changes.is_empty()
+            && !are_mixed_up
             && links.misdirected.is_empty()
-            && changes.iter().all(is_explained)
-            && links.ids_in_doubt.as_ref().is_none_or(|ids| self.differ_only_in_ids(ids, shown, states))
+            && changes.iter().all(is_explained))
+        .then(|| links.ids_in_doubt.map_or(Permutation::Harmless, Permutation::InDoubt))
     }
 
     /// Whether a `change` and `all` others in its location are only in one column, whose new numbers have changed places.
-    pub(crate) fn is_in_a_swap(&self, change: &Change, all: &[&Change]) -> bool {
+    fn is_in_a_swap(&self, change: &Change, all: &[&Change]) -> bool {
         let location = &change.location;
         let is_permuted = |column: &String| {
             let own = all.iter().filter(|other| other.location == *location);

@@ -9,6 +9,27 @@ use std::collections::BTreeSet;
 
 const NULL: &str = "null";
 
+/// The states in which the requests of a race leave the application, if they come one by one.
+pub(crate) struct Turns<'s> {
+    pub(crate) before: &'s State,
+    /// For each order: after its first request, and after all.
+    pub(crate) orders: Vec<[&'s State; 2]>,
+}
+
+impl Turns<'_> {
+    /// Whether a later request adds only such values to a `shown` column as a first one does. An id would be higher.
+    fn show_data_in(&self, shown: &Column) -> bool {
+        let added = |states: [&State; 2]| {
+            let [_, added] = surplus(states.map(|state| values_in(state, shown)));
+            added
+        };
+        let first =
+            BTreeSet::from_iter(self.orders.iter().flat_map(|[first, _]| added([self.before, first])));
+        let later = BTreeSet::from_iter(self.orders.iter().copied().flat_map(added));
+        !later.is_empty() && later.is_subset(&first)
+    }
+}
+
 /// A read may have a number as a text, or the reverse.
 fn plain(value: &str) -> &str {
     value.trim_matches('"')
@@ -67,11 +88,12 @@ impl Masks {
 
     /// Whether the `changes` in the reads of two `states` have the same rows on both sides, but for masked values and the
     /// ids of the `written` rows.
-    pub(super) fn differ_only_in_ids(
+    pub(crate) fn differ_only_in_ids(
         &self,
         written: &KeyValues,
         changes: &[Change],
         states: [&State; 2],
+        turns: &Turns<'_>,
     ) -> bool {
         let keys = BTreeSet::from_iter(written.iter().map(|(key, _)| key));
         let ids = BTreeSet::from_iter(written.iter().map(|(_, id)| id.as_str()).filter(|id| *id != NULL));
@@ -88,6 +110,7 @@ impl Masks {
         id_columns.retain(|shown| {
             // Another row may be at the end of a chain, and have its null. But no id may come in addition.
             values_in(states[0], shown).len() == values_in(states[1], shown).len()
+                && !turns.show_data_in(shown)
                 && keys.iter().any(|key| shows(shown, key))
                 && !keys.iter().any(|(table, _)| self.may_show_data_of(table, shown, states))
         });

@@ -2,7 +2,7 @@
 
 use super::NOW_MS;
 use super::ids::{places, tables};
-use crate::state::{ForeignKeys, Location, Masks, State, Table};
+use crate::state::{ForeignKeys, Location, Masks, Permutation, State, Table, Turns};
 use serde_json::{Value, json};
 use std::collections::BTreeSet;
 
@@ -34,8 +34,22 @@ fn shop(customers: [u32; 2], orders: [u32; 2], lines: [u32; 2]) -> State {
     ])
 }
 
+fn is_excused(masks: &Masks, states: [&State; 2], turns: &Turns<'_>) -> bool {
+    let (shown, stored): (Vec<_>, Vec<_>) =
+        masks.difference(states[0], states[1]).into_iter().partition(|change| change.source().is_shown());
+    match masks.permutation(&Vec::from_iter(&stored), states, |_| false) {
+        Some(Permutation::InDoubt(ids)) => masks.differ_only_in_ids(&ids, &shown, states, turns),
+        permutation => permutation.is_some(),
+    }
+}
+
+/// As if the requests alone had shown nothing.
+fn is_excused_without_turns(masks: &Masks, states: [&State; 2]) -> bool {
+    is_excused(masks, states, &Turns { before: &State::default(), orders: Vec::new() })
+}
+
 fn is_harmless(states: [&State; 2]) -> bool {
-    masks().is_a_permutation(&Vec::from_iter(&masks().difference(states[0], states[1])), &[], states)
+    is_excused_without_turns(&masks(), states)
 }
 
 /// As if masks had hidden all other differences.
@@ -87,9 +101,7 @@ fn new_ids_do_not_excuse_an_old_row_that_only_one_run_has_deleted() {
     for (old, is_harmless) in [(&[3][..], true), (&[2, 3], false), (&[2], false), (&[], false)] {
         for new in [[4, 5], [5, 6]].into_iter().filter(|new| !is_harmless || *new != [4, 5]) {
             let got = orders(old, &new);
-            let changes = masks.difference(&got, &usual);
-            let is_excused = masks.is_a_permutation(&Vec::from_iter(&changes), &[], [&got, &usual]);
-            assert_eq!(is_excused, is_harmless, "{old:?} {new:?}");
+            assert_eq!(is_excused_without_turns(&masks, [&got, &usual]), is_harmless, "{old:?} {new:?}");
         }
     }
 }
@@ -105,9 +117,23 @@ fn a_new_row_may_get_the_id_of_a_deleted_one_unless_a_read_shows_what_it_inherit
     masks.declared_ids = BTreeSet::from([(Table::stored("db", "customers"), "id".to_owned())]).into();
     for (credit, is_harmless) in [(None, true), (Some(500), false), (Some(1), false)] {
         let (got, usual) = (customer(1, "Bob", credit), customer(2, "Bob", None));
-        let (shown, stored): (Vec<_>, Vec<_>) =
-            masks.difference(&got, &usual).into_iter().partition(|change| change.source().is_shown());
-        assert_eq!(masks.is_a_permutation(&Vec::from_iter(&stored), &shown, [&got, &usual]), is_harmless);
+        assert_eq!(is_excused_without_turns(&masks, [&got, &usual]), is_harmless);
+    }
+}
+
+#[test]
+fn a_replaced_row_may_skip_an_id_unless_a_read_then_misses_what_points_to_it() {
+    let cart = |id: u32, coupon: Option<&str>| {
+        let mut state = tables(&[("carts", json!([{ "id": id, "name": "Ann" }]))]);
+        state.add(Table::read("GET /"), [json!({ "id": id, "coupon": coupon }).to_string()]);
+        state
+    };
+    let mut masks = masks_after(&cart(1, None));
+    masks.declared_ids = BTreeSet::from([(Table::stored("db", "carts"), "id".to_owned())]).into();
+    // A lower number may be a count that has lost an update.
+    for (id, coupon, is_harmless) in [(4, Some("gift"), true), (4, None, false), (2, Some("gift"), false)] {
+        let (got, usual) = (cart(id, coupon), cart(3, Some("gift")));
+        assert_eq!(is_excused_without_turns(&masks, [&got, &usual]), is_harmless, "{id} {coupon:?}");
     }
 }
 
@@ -133,12 +159,12 @@ fn the_entries_of_a_chain_may_interleave_and_those_of_a_tree_may_not_change_pare
 }
 
 /// A log of two payments, each with its fee, of which a read has `shown` something.
-fn payments(texts: [&str; 4], shown: impl Fn(&[Value], &Value) -> Value) -> State {
+fn payments(texts: &[&str], shown: impl Fn(&[Value], &Value) -> Value) -> State {
     let entry = |(place, text): (usize, &str)| {
         let amount = if text.starts_with('a') { 1 } else { 2 };
         json!({ "id": place + 1, "previous": (place > 0).then_some(place), "text": text, "amount": amount })
     };
-    let log = Vec::from_iter(texts.into_iter().enumerate().map(entry));
+    let log = Vec::from_iter(texts.iter().copied().enumerate().map(entry));
     let fees = log.iter().filter(|entry| entry["text"].as_str().is_some_and(|text| text.ends_with('+')));
     let read = json!({ "fees": Vec::from_iter(fees.map(|fee| shown(&log, fee))) });
     let mut state = tables(&[("log", log.into())]);
@@ -149,11 +175,13 @@ fn payments(texts: [&str; 4], shown: impl Fn(&[Value], &Value) -> Value) -> Stat
 #[test]
 fn a_number_that_a_read_takes_from_the_previous_entry_is_no_id_however_small_it_is() {
     let is_excused = |shown: &dyn Fn(&[Value], &Value) -> Value| {
-        let (got, usual) = (payments(["a", "b", "a+", "b+"], shown), payments(["a", "a+", "b", "b+"], shown));
-        let (shown, stored): (Vec<_>, Vec<_>) =
-            masks().difference(&got, &usual).into_iter().partition(|change| change.source().is_shown());
-        assert!(!shown.is_empty());
-        masks().is_a_permutation(&Vec::from_iter(&stored), &shown, [&got, &usual])
+        let got = payments(&["a", "b", "a+", "b+"], shown);
+        let orders = [["a", "a+", "b", "b+"], ["b", "b+", "a", "a+"]]
+            .map(|texts| [payments(&texts[..2], shown), payments(&texts, shown)]);
+        let usual = &orders[0][1];
+        assert!(masks().difference(&got, usual).iter().any(|change| change.source().is_shown()));
+        let orders = orders.iter().map(|states| states.each_ref()).collect();
+        is_excused(&masks(), [&got, usual], &Turns { before: &payments(&[], shown), orders })
     };
     assert!(is_excused(&|_, fee| fee.clone()));
     assert!(is_excused(&|_, fee| json!({ "of": fee["previous"].to_string(), "name": fee["text"] })));
@@ -166,10 +194,11 @@ fn a_number_that_a_read_takes_from_the_previous_entry_is_no_id_however_small_it_
     ));
     let label = |fee: &Value| format!("Fee {}", fee["text"]);
     assert!(is_excused(&|_, fee| json!({ "label": label(fee), "of": fee["previous"] })));
-    assert!(!is_excused(&|log, fee| json!({ "label": label(fee), "total": parent(log, fee)["amount"] })));
+    assert!(is_excused(&|_, fee| fee["id"].clone()));
     for extra in 0..3 {
-        let joined = |log: &[Value], fee: &Value| json!({ "name": fee["text"], "total": parent(log, fee)["amount"].as_u64().unwrap() + extra });
-        assert!(!is_excused(&joined), "{extra}");
+        let total = |log: &[Value], fee: &Value| parent(log, fee)["amount"].as_u64().unwrap() + extra;
+        assert!(!is_excused(&|log, fee| json!({ "name": fee["text"], "total": total(log, fee) })), "{extra}");
+        assert!(!is_excused(&|log, fee| json!({ "label": label(fee), "total": total(log, fee) })), "{extra}");
     }
 }
 

@@ -23,10 +23,21 @@ CREATE TABLE IF NOT EXISTS chosen (tag REFERENCES Tag, place);
 CREATE TABLE IF NOT EXISTS ticket (day UNIQUE, coupon);
 CREATE TABLE IF NOT EXISTS view (page);
 CREATE TABLE IF NOT EXISTS entry (id INTEGER PRIMARY KEY, previous REFERENCES entry, text, is_last DEFAULT 1);
+CREATE TABLE IF NOT EXISTS trail (id INTEGER PRIMARY KEY, previous REFERENCES trail, sale REFERENCES sale, text);
+CREATE TABLE IF NOT EXISTS cart (id INTEGER PRIMARY KEY {"AUTOINCREMENT" if "gaps" in WAY else ""}, name UNIQUE, item);
 """
 TABLES = ("shop", "sale", "delivery", "tag", "chosen", "ticket", "entry")
 ANSWERS = "SELECT a.text, q.text question FROM entry a JOIN entry q ON q.id = a.previous WHERE a.text LIKE 'answer%'"
 LENGTHS = f"SELECT text, length(question) - instr(question, 'for') - 3 letters FROM ({ANSWERS})"
+VIEWS = {
+    "/answers": ANSWERS,
+    "/carts": "SELECT * FROM cart ORDER BY name",
+    "/lengths": LENGTHS,
+    "/trail": "SELECT * FROM trail",
+    # No text of these two is stored, so none tells which row an entry is about.
+    "/labelled_lengths": f"SELECT upper(text) label, letters FROM ({LENGTHS})",
+    "/labelled_ids": "SELECT upper(text) label, previous FROM entry",
+}
 guard = threading.Lock()
 cache = {}
 sessions = set()
@@ -174,6 +185,20 @@ def ask(db, name):
     return []
 
 
+def audit(db, item):
+    """The entries of two sales look the same, apart from the sale that they are about."""
+    sale = db.execute("INSERT INTO sale (item) VALUES (?)", [item]).lastrowid
+    for text in ("made", "confirmed"):
+        db.execute("INSERT INTO trail (previous, sale, text) SELECT max(id), ?, ? FROM trail", [sale, text])
+    return []
+
+
+def replace(db, text):
+    name, item = text.split("-")
+    db.execute("DELETE FROM cart WHERE name = ?", [name])
+    return rows(db, "INSERT OR REPLACE INTO cart (name, item) VALUES (?, ?)", name, item)
+
+
 def refill(db, text):
     """It replaces the row of one user, whose id is free in between."""
     name, item = text.split("-")
@@ -213,23 +238,28 @@ def log_in(db, text):
 
 def sell(db, text):
     sale = db.execute("INSERT INTO sale (item) VALUES (?)", [text]).lastrowid
+    if "noted" in WAY:
+        db.execute("UPDATE shop SET motto = ?", [text])
     if WAY == "list":
         return rows(db, "SELECT * FROM sale ORDER BY id DESC")
     if WAY == "count":
         return rows(db, "SELECT count(*) sales FROM sale")[0]
-    row = rows(db, "SELECT * FROM sale WHERE id = ? OR ? ORDER BY id DESC", sale, WAY == "latest")[0]
+    row = rows(db, "SELECT * FROM sale WHERE id = ? OR ? ORDER BY id DESC", sale, "latest" in WAY)[0]
     return row | {"words": [{"word": word} for word in row["item"].split("-")]}
 
 
 def rename(db, text):
     if WAY == "history":
         db.execute("INSERT INTO sale (item) VALUES ('edited')")
+    if WAY == "versions":
+        db.execute("INSERT INTO sale (item) VALUES (?)", [text])
     db.execute("UPDATE shop SET motto = ?", [text])
     return rows(db, "SELECT motto FROM shop")[0]
 
 
 ACTIONS = [buy, buy_in_turn, choose, claim, close, deliver, edit, edit_all, open_form]
-ACTIONS += [accept, ask, hold, log_in, number, offer, pick, refill, rename, sell, share, spin, stamp, weigh]
+ACTIONS += [accept, ask, audit, hold, log_in, number, offer, pick, refill, rename, replace, sell, share, spin]
+ACTIONS += [stamp, weigh]
 ROUTES = {action.__name__: action for action in ACTIONS}
 ROUTES["restock"] = lambda db, text: rows(db, "UPDATE shop SET stock = stock + 10")
 ROUTES["connect"] = lambda db, text: rows(db, "UPDATE shop SET link = ?", secrets.token_hex(16))
@@ -250,8 +280,8 @@ class Api(BaseHTTPRequestHandler):
         with connect() as db:
             if self.path == "/form":
                 cache.update(rows(db, "SELECT link FROM shop")[0])
-            if self.path in ("/answers", "/lengths"):
-                return self.reply(200, rows(db, ANSWERS if self.path == "/answers" else LENGTHS))
+            if self.path in VIEWS:
+                return self.reply(200, rows(db, VIEWS[self.path]))
             return self.reply(200, {name: rows(db, f"SELECT * FROM {name}") for name in TABLES})
 
     def do_POST(self):
@@ -278,6 +308,6 @@ class ForkingServer(ForkingMixIn, HTTPServer):
 # It stays open beside threads, so that the log is not removed after each request. It must not cross a fork.
 with connect() as first:
     first.executescript(SCHEMA)
-    if WAY not in ("latest", "own", "history", "count", "list"):
+    if WAY.removesuffix(" and noted") not in ("latest", "own", "history", "versions", "count", "list"):
         ThreadingHTTPServer(("0.0.0.0", 8080), Api).serve_forever()
 ForkingServer(("0.0.0.0", 8080), Api).serve_forever()

@@ -130,15 +130,33 @@ fn the_entries_of_a_chain_may_interleave_unless_a_read_joins_them() {
 }
 
 #[test]
+fn a_chain_may_interleave_although_the_entries_of_both_requests_look_the_same() {
+    let steps = posts(&["/audit/lamp", "/audit/desk"]) + "[[flow.step]]\npath = '/trail'\n";
+    assert!(!visit(&steps, "sound", 0).contains("-damage"));
+}
+
+#[test]
 fn a_joined_number_that_equals_an_id_is_still_compared() {
-    let steps = posts(&["/ask/a", "/ask/bo"]) + "[[flow.step]]\npath = '/lengths'\n";
-    assert!(visit(&steps, "sound", 1).contains("letters"));
+    let steps = |read: &str| format!("{}[[flow.step]]\npath = '{read}'\n", posts(&["/ask/a", "/ask/bo"]));
+    for read in ["/lengths", "/labelled_lengths"] {
+        assert!(visit(&steps(read), "sound", 1).contains("letters"), "{read}");
+    }
+    assert!(!visit(&steps("/labelled_ids"), "sound", 0).contains("-damage"));
 }
 
 #[test]
 fn two_requests_that_replace_their_rows_may_get_the_ids_of_the_old_ones() {
     let paths = ["/refill/ann-pen", "/refill/bob-pen", "/refill/ann-ink", "/refill/bob-ink"];
     assert!(!race(&paths, "sound", 0).contains("-damage"));
+}
+
+#[test]
+fn a_row_that_two_requests_replace_may_skip_an_id() {
+    let steps = posts(&["/replace/ann-pen", "/replace/bob-pen", "/replace/ann-ink"])
+        + "[[flow.step]]\npath = '/carts'\n";
+    for way in ["sound", "with gaps"] {
+        assert!(!visit(&steps, way, 0).contains("-damage"), "{way}");
+    }
 }
 
 #[test]
@@ -170,8 +188,15 @@ fn two_requests_that_get_the_same_new_entry_are_warned_of() {
 }
 
 #[test]
+fn a_new_entry_is_no_edit_because_it_also_overwrites_a_text() {
+    for (way, warns) in [("latest and noted", true), ("own and noted", false)] {
+        assert_eq!(race(&["/sell/lamp", "/sell/oak-desk"], way, 0).contains("both-accepted"), warns);
+    }
+}
+
+#[test]
 fn both_replies_may_show_the_last_edit_the_last_count_or_the_whole_list() {
-    for way in ["own", "history"] {
+    for way in ["own", "history", "versions"] {
         assert!(!race(&["/rename/lamp", "/rename/desk"], way, 0).contains("both-accepted"), "{way}");
     }
     assert!(!race(&["/sell/lamp", "/sell/desk"], "count", 0).contains("both-accepted"));
