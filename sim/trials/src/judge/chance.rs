@@ -38,6 +38,15 @@ fn comparisons_for(seen: Seen<'_>, damage: &Damage, are_small: bool) -> u64 {
     if are_large { 1 + u64::from(seen.has_a_start) } else { MOST_RESTARTS }
 }
 
+/// The `usual` scene, held at the injection point of a `scene` and slow throughout. How long a step has taken may be
+/// stored or shown, so there are none unless the `damage` has a number.
+fn slowed_down(scene: &Scene, usual: &Scene, damage: &Damage) -> Vec<Scene> {
+    let has_numbers =
+        damage.changes.iter().any(|it| it.is_only_in(|values| values.into_iter().any(has_digit)));
+    let points = scene.point.clone().map(Some).into_iter().chain([None]).filter(|_| has_numbers);
+    points.map(|point| Scene { point, ..usual.varied(Variation::Slow) }).collect()
+}
+
 impl Rehearsal {
     /// The read whose reply a change is in.
     pub(crate) fn read_of(&self, change: &Change) -> Option<usize> {
@@ -57,12 +66,9 @@ impl Judge<'_> {
         if has_gone_on && keeps_its_memory && damage.changes.iter().any(Change::is_in_values) {
             damage = self.without_counts_of_requests(seen, orders, damage)?;
         }
+        damage = self.apart_from_other_entries(seen, damage)?;
         let usual = Scene::reference(&damage.order, Depth::Shown);
-        // How long a step has taken may be stored or shown.
-        let has_numbers = has_gone_on
-            && damage.changes.iter().any(|it| it.is_only_in(|values| values.into_iter().any(has_digit)));
-        let slow = scene.point.clone().map(Some).into_iter().chain([None]).filter(|_| has_numbers);
-        let slow = slow.map(|point| Scene { point, ..usual.varied(Variation::Slow) });
+        let slow = if has_gone_on { slowed_down(scene, &usual, &damage) } else { Vec::new() };
         let are_small = scene.is_a_race() && damage.changes.iter().all(is_in_small_numbers);
         let may_be_drawn = has_gone_on && !self.is_beyond_chance(seen, &damage)?;
         let most = if may_be_drawn { comparisons_for(seen, &damage, are_small) } else { 0 };
@@ -72,7 +78,7 @@ impl Judge<'_> {
             damage.changes.iter().any(|it| it.is_only_in(|values| !values.into_iter().any(has_digit)));
         let has_a_basket = !self.rehearsal().unstored_commands_before(self.setting.step).is_empty();
         let (mut comparisons, mut last_restarted) = (most, None);
-        for varied in slow.chain(restarted) {
+        for varied in slow.into_iter().chain(restarted) {
             let is_slow = varied.variation == Variation::Slow;
             if damage.changes.is_empty()
                 || !is_slow && comparisons == 0
@@ -108,7 +114,8 @@ impl Judge<'_> {
             } else if have_the_same_statuses([one, other]) {
                 self.learn(Depth::Shown, MaskSource::Timing([one.0, other.0]));
             }
-            damage = self.nearest(seen, (orders, Depth::Shown), &is_shown)?;
+            damage =
+                self.apart_from_other_entries(seen, self.nearest(seen, (orders, Depth::Shown), &is_shown)?)?;
         }
         if let Some(restarted) = last_restarted.filter(|_| keeps_its_memory) {
             damage = self.without_draws_for_a_basket([seen, restarted], orders, damage, (most, are_small))?;

@@ -84,23 +84,39 @@ impl<'a> Judge<'a> {
         Ok(false)
     }
 
-    /// Whether the stores hold the data of an order, and all of the `damage` is in reads whose link has led to an old
-    /// entry in only one of the two runs. Where ids are drawn, chance decides whether a new entry comes first in a list.
-    /// If both runs list that entry under the same id, something else has moved it.
-    pub(super) fn is_in_another_entry(&self, seen: Seen<'_>, damage: &Damage) -> Asked<bool> {
+    /// The links that have led to an old entry in only one of two runs. Where ids are drawn, chance decides whether a new
+    /// entry comes first in a list. If both runs list that entry under the same id, something else has moved it.
+    fn links_to_other_entries(&self, [seen, usual]: [Seen<'_>; 2]) -> Asked<Vec<usize>> {
         let idle = self.reference(&[], Depth::Shown)?;
+        let in_both = &seen.state.listed() & &usual.state.listed();
+        let is_in_both = |id: &str| in_both.iter().any(|(.., value)| value.trim_matches('"') == id);
+        let leads_elsewhere = |name: &usize| match [seen, usual, idle].map(|run| run.get().links.get(name)) {
+            [Some(own), Some(usual), Some(old)] if own != usual => {
+                own == old && !is_in_both(usual) || usual == old && !is_in_both(own)
+            }
+            _ => false,
+        };
+        Ok(seen.links.keys().copied().filter(leads_elsewhere).collect())
+    }
+
+    /// The `damage` without the reads of other entries, unless that leaves nothing. Such a read differs in whole rows,
+    /// which must not keep the rest from being tested for chance.
+    pub(super) fn apart_from_other_entries(&self, seen: Seen<'_>, mut damage: Damage) -> Asked<Damage> {
+        let usual = self.reference(&damage.order, Depth::Shown)?;
+        if seen.links != usual.links {
+            let links = self.links_to_other_entries([seen, usual])?;
+            if !damage.changes.iter().all(|change| self.follows_one_of(&links, change)) {
+                damage.changes.retain(|change| !self.follows_one_of(&links, change));
+            }
+        }
+        Ok(damage)
+    }
+
+    /// Whether the stores hold the data of an order, and all of the `damage` is in the reads of other entries.
+    pub(super) fn is_in_another_entry(&self, seen: Seen<'_>, damage: &Damage) -> Asked<bool> {
         for (order, changes) in damage.from_each.iter().filter(|_| self.is_all_stored()) {
             let usual = self.reference(order, Depth::Shown)?;
-            let in_both = &seen.state.listed() & &usual.state.listed();
-            let is_in_both = |id: &str| in_both.iter().any(|(.., value)| value.trim_matches('"') == id);
-            let leads_elsewhere =
-                |name: &usize| match [seen, usual, idle].map(|run| run.get().links.get(name)) {
-                    [Some(own), Some(usual), Some(old)] if own != usual => {
-                        own == old && !is_in_both(usual) || usual == old && !is_in_both(own)
-                    }
-                    _ => false,
-                };
-            let links = Vec::from_iter(seen.links.keys().copied().filter(leads_elsewhere));
+            let links = self.links_to_other_entries([seen, usual])?;
             if changes.iter().all(|change| self.follows_one_of(&links, change))
                 && self.differ_only_in_counters([seen, usual], &links)?
             {
