@@ -103,8 +103,8 @@ pub(crate) struct Memory {
     racers: BTreeSet<Request>,
     /// Many injection points end in the same way.
     judged: BTreeSet<(Vec<Order>, Vec<Change>)>,
-    /// Differences that no read has shown: from which order, where, in which columns, and whether the row is there.
-    hidden: BTreeSet<(Order, Location, Vec<String>, bool)>,
+    /// Differences that no read has shown.
+    hidden: BTreeSet<Mark>,
     /// How sure it has to be of the next scene.
     pub(crate) role: Role,
     /// What the last scene has left in the stores, if it was judged at [`Depth::Bare`].
@@ -172,6 +172,19 @@ pub(crate) fn allowed(scene: &Scene, in_doubt: &[usize]) -> Vec<Order> {
     orders
 }
 
+/// A difference without its values: from which order, where, in which columns, and whether the row is there.
+type Mark = (Order, Location, Vec<String>, bool);
+
+impl Damage {
+    fn marks(&self) -> BTreeSet<Mark> {
+        let mark = |change: &Change| {
+            let columns = change.columns().into_iter().cloned().collect();
+            (self.order.clone(), change.location.clone(), columns, change.got.is_some())
+        };
+        self.changes.iter().map(mark).collect()
+    }
+}
+
 impl<'a> Judge<'a> {
     pub(crate) fn new(setting: &'a Setting, observations: &'a Observations, memory: Memory) -> Self {
         Judge { setting, observations, memory }
@@ -225,19 +238,17 @@ impl<'a> Judge<'a> {
         {
             return Ok(Some(Alarm { scene: first, flaw: Flaw::UnsyncedCommit, damage }));
         }
-        let marks = |it: &Change| {
-            (
-                damage.order.clone(),
-                it.location.clone(),
-                it.columns().into_iter().cloned().collect(),
-                it.got.is_some(),
-            )
-        };
-        let marks = BTreeSet::from_iter(damage.changes.iter().map(marks));
+        let marks = damage.marks();
         let is_hidden = !marks.is_empty() && marks.is_subset(&self.memory.hidden) && !damage.order.is_empty();
         let ending = (orders.clone(), damage.changes.clone());
         if is_hidden || !self.memory.judged.insert(ending.clone()) {
-            return Ok(None);
+            // Masks make all new contents of an unreadable file look the same, and only some are in the way of a retry.
+            let shown = self.nearest(seen, (&orders, depth), &is_shown)?;
+            return if shown.changes.is_empty() {
+                self.retry_what_looks_undone(&first, &shown)
+            } else {
+                Ok(None)
+            };
         } else if self.memory.role == Role::Scout
             && scene.is_a_race()
             && self.is_in_a_log_that_is_read(&damage)
