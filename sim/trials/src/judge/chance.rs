@@ -66,24 +66,24 @@ impl Judge<'_> {
         if has_gone_on && keeps_its_memory && damage.changes.iter().any(Change::is_in_values) {
             damage = self.without_counts_of_requests(seen, orders, damage)?;
         }
-        damage = self.apart_from_other_entries(seen, damage)?;
+        let mut suspects = self.suspects_of(seen, &damage)?;
         let usual = Scene::reference(&damage.order, Depth::Shown);
-        let slow = if has_gone_on { slowed_down(scene, &usual, &damage) } else { Vec::new() };
-        let are_small = scene.is_a_race() && damage.changes.iter().all(is_in_small_numbers);
-        let may_be_drawn = has_gone_on && !self.is_beyond_chance(seen, &damage)?;
-        let most = if may_be_drawn { comparisons_for(seen, &damage, are_small) } else { 0 };
+        let slow = if has_gone_on { slowed_down(scene, &usual, &suspects) } else { Vec::new() };
+        let are_small = scene.is_a_race() && suspects.changes.iter().all(is_in_small_numbers);
+        let may_be_drawn = has_gone_on && !self.is_beyond_chance(seen, &suspects)?;
+        let most = if may_be_drawn { comparisons_for(seen, &suspects, are_small) } else { 0 };
         let restarted = (1..=MOST_RESTARTS + 1).map(|salt| usual.varied(Variation::RestartedBefore(salt)));
         // A word that is drawn may decide which other rows there are.
         let has_a_word =
-            damage.changes.iter().any(|it| it.is_only_in(|values| !values.into_iter().any(has_digit)));
+            suspects.changes.iter().any(|it| it.is_only_in(|values| !values.into_iter().any(has_digit)));
         let has_a_basket = !self.rehearsal().unstored_commands_before(self.setting.step).is_empty();
         let (mut comparisons, mut last_restarted) = (most, None);
         for varied in slow.into_iter().chain(restarted) {
             let is_slow = varied.variation == Variation::Slow;
-            if damage.changes.is_empty()
+            if suspects.changes.is_empty()
                 || !is_slow && comparisons == 0
-                || !damage.changes.iter().all(Change::is_in_values) && !has_a_word
-                || are_small && !is_slow && self.is_counted(seen, &damage)?
+                || !suspects.changes.iter().all(Change::is_in_values) && !has_a_word
+                || are_small && !is_slow && self.is_counted(seen, &suspects)?
             {
                 break;
             }
@@ -114,8 +114,8 @@ impl Judge<'_> {
             } else if have_the_same_statuses([one, other]) {
                 self.learn(Depth::Shown, MaskSource::Timing([one.0, other.0]));
             }
-            damage =
-                self.apart_from_other_entries(seen, self.nearest(seen, (orders, Depth::Shown), &is_shown)?)?;
+            damage = self.nearest(seen, (orders, Depth::Shown), &is_shown)?;
+            suspects = self.suspects_of(seen, &damage)?;
         }
         if let Some(restarted) = last_restarted.filter(|_| keeps_its_memory) {
             damage = self.without_draws_for_a_basket([seen, restarted], orders, damage, (most, are_small))?;

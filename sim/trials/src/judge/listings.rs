@@ -72,12 +72,9 @@ impl<'a> Judge<'a> {
                 continue;
             }
             let logs = self.logs_of_attempts(order, &skipped)?;
-            let is_harmless = |change: Change| {
-                skipped.may_come_from(&change)
-                    || logs.contains(&change.location)
-                    || self.setting.is_incidental(&change.location)
-            };
-            if self.difference(seen, usual, Depth::Shown)?.into_iter().filter(is_stored).all(is_harmless) {
+            let is_harmless =
+                |change: &Change| skipped.may_come_from(change) || logs.contains(&change.location);
+            if self.stored_differences([seen, usual])?.iter().all(is_harmless) {
                 return Ok(true);
             }
         }
@@ -99,17 +96,36 @@ impl<'a> Judge<'a> {
         Ok(seen.links.keys().copied().filter(leads_elsewhere).collect())
     }
 
-    /// The `damage` without the reads of other entries, unless that leaves nothing. Such a read differs in whole rows,
-    /// which must not keep the rest from being tested for chance.
-    pub(super) fn apart_from_other_entries(&self, seen: Seen<'_>, mut damage: Damage) -> Asked<Damage> {
+    /// What has to be tested for chance. A read whose link has led elsewhere differs in whole rows, and the stores decide
+    /// whether that is `damage`. So their values take the place of those rows, even if no read shows them.
+    pub(super) fn suspects_of(&self, seen: Seen<'_>, damage: &Damage) -> Asked<Damage> {
         let usual = self.reference(&damage.order, Depth::Shown)?;
-        if seen.links != usual.links {
-            let links = self.links_to_other_entries([seen, usual])?;
-            if !damage.changes.iter().all(|change| self.follows_one_of(&links, change)) {
-                damage.changes.retain(|change| !self.follows_one_of(&links, change));
-            }
+        let leads_elsewhere = |name: &usize| usual.links.get(name).is_some_and(|it| *it != seen.links[name]);
+        let links = Vec::from_iter(seen.links.keys().copied().filter(leads_elsewhere));
+        let mut suspects = damage.clone();
+        if damage.changes.iter().any(|change| self.follows_one_of(&links, change)) {
+            suspects.changes.retain(|change| change.is_in_values() || !self.follows_one_of(&links, change));
+            let is_a_counter =
+                |change: &Change| self.is_ahead_in_a_key(change) && !change.location.is_a_list();
+            let stored = self.stored_differences([seen, usual])?.into_iter();
+            suspects.changes.extend(stored.filter(|change| change.is_in_values() && !is_a_counter(change)));
         }
-        Ok(damage)
+        Ok(suspects)
+    }
+
+    fn stored_differences(&self, [got, wanted]: [Seen<'_>; 2]) -> Asked<Vec<Change>> {
+        let mut stored = self.difference(got, wanted, Depth::Shown)?;
+        stored.retain(|change| is_stored(change) && !self.setting.is_incidental(&change.location));
+        Ok(stored)
+    }
+
+    /// Whether a `change` is only in numbers of Redis that are too high.
+    fn is_ahead_in_a_key(&self, change: &Change) -> bool {
+        let is_ahead = |values: [&str; 2]| match values.map(split_number) {
+            [Some(("", own)), Some(("", usual))] => own > usual,
+            _ => false,
+        };
+        self.setting.is_in_keys(change) && change.is_only_in(is_ahead)
     }
 
     /// Whether the stores hold the data of an order, and all of the `damage` is in the reads of other entries.
@@ -134,14 +150,9 @@ impl<'a> Judge<'a> {
 
     /// Whether the stores of two runs differ at most in numbers of Redis that are too high, and that the new entry behind
     /// the `links` does not show. An id that a request has used up leaves such a number.
-    fn differ_only_in_counters(&self, runs @ [got, wanted]: [Seen<'_>; 2], links: &[usize]) -> Asked<bool> {
-        let is_ahead = |values: [&str; 2]| match values.map(split_number) {
-            [Some(("", own)), Some(("", usual))] => own > usual,
-            _ => false,
-        };
-        let mut stored = self.difference(got, wanted, Depth::Shown)?;
-        stored.retain(|change| is_stored(change) && !self.setting.is_incidental(&change.location));
-        if !stored.iter().all(|change| self.setting.is_in_keys(change) && change.is_only_in(is_ahead)) {
+    fn differ_only_in_counters(&self, runs: [Seen<'_>; 2], links: &[usize]) -> Asked<bool> {
+        let stored = self.stored_differences(runs)?;
+        if !stored.iter().all(|change| self.is_ahead_in_a_key(change)) {
             return Ok(false);
         }
         for name in links.iter().filter(|_| !stored.is_empty()) {
