@@ -58,6 +58,13 @@ pub struct Prelude {
 }
 
 impl Setting {
+    /// The steps that give the user their session again. The step on trial is one if the prelude has logged in with it.
+    pub(crate) fn login(&self) -> &[usize] {
+        let has_led_up =
+            self.prelude.requests.iter().any(|request| request.step == self.step && request.leads_up);
+        self.rehearsal.login_before(self.step + usize::from(has_led_up))
+    }
+
     /// Whether its scenes last so long that no times can be compared, and that the reads add little to their cost.
     pub(crate) fn is_long(&self) -> bool {
         self.waits_for_jobs || self.starts_anew

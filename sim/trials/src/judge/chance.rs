@@ -162,7 +162,7 @@ impl Judge<'_> {
     fn may_need_a_token(&self) -> bool {
         let (rehearsal, step) = (self.rehearsal(), self.setting.step);
         !rehearsal.forms_of(step).is_empty()
-            || !rehearsal.login_before(step).is_empty()
+            || !self.setting.login().is_empty()
             || !rehearsal.unstored_commands_before(step).is_empty()
     }
 

@@ -12,7 +12,7 @@ impl<L: Lab> Player<'_, L> {
     /// Gives the first step of the login that has failed, with its answer.
     pub(super) async fn log_in(&self, walk: &mut Walk) -> Option<(usize, Answer)> {
         let mut failure = None;
-        for step in self.rehearsal.login_before(self.step) {
+        for step in self.setting.login() {
             let reply =
                 insist(self.lab, &self.request(*step), walk, Instant::now() + self.lab.recovery()).await;
             failure = failure.or(reply
