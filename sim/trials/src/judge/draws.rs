@@ -63,6 +63,13 @@ impl Judge<'_> {
         let restarted = |salt| self.see(&usual.varied(Variation::RestartedBefore(salt)));
         let drawn = self.difference(restarted(1)?, restarted(2)?, Depth::Shown)?;
         changes.retain(|change| !is_within(change, &drawn));
+        // The warning names one column of a row, which must not be a drawn one.
+        for change in &mut changes {
+            let beside = drawn.iter().filter(|other| other.location == change.location);
+            for column in beside.flat_map(Change::columns) {
+                change.got.iter_mut().chain(&mut change.wanted).for_each(|row| _ = row.remove(column));
+            }
+        }
         Ok(changes)
     }
 

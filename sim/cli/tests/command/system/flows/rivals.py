@@ -22,6 +22,7 @@ CREATE TABLE IF NOT EXISTS tag (id INTEGER PRIMARY KEY {"AUTOINCREMENT" if "gaps
 CREATE TABLE IF NOT EXISTS chosen (tag REFERENCES Tag, place);
 CREATE TABLE IF NOT EXISTS ticket (day UNIQUE, coupon);
 CREATE TABLE IF NOT EXISTS view (page);
+CREATE TABLE IF NOT EXISTS queue (desk, place);
 CREATE TABLE IF NOT EXISTS entry (id INTEGER PRIMARY KEY, previous REFERENCES entry, text, is_last DEFAULT 1);
 CREATE TABLE IF NOT EXISTS trail (id INTEGER PRIMARY KEY, previous REFERENCES trail, sale REFERENCES sale, text);
 CREATE TABLE IF NOT EXISTS cart (id INTEGER PRIMARY KEY {"AUTOINCREMENT" if "gaps" in WAY else ""}, name UNIQUE, item);
@@ -159,6 +160,12 @@ def number(db, text):
     return []
 
 
+def queue(db, text):
+    """The bug: the count is read too early. The row also has a drawn value."""
+    count = rows(db, "SELECT count(*) + 1 number FROM queue")[0]["number"]
+    return rows(db, "INSERT INTO queue VALUES (?, ?)", count + random.randrange(10, 900), count)
+
+
 def offer(db, text):
     return rows(db, "UPDATE shop SET calls = ?", int(time.time()) + 10)
 
@@ -259,7 +266,7 @@ def rename(db, text):
 
 ACTIONS = [buy, buy_in_turn, choose, claim, close, deliver, edit, edit_all, open_form]
 ACTIONS += [accept, ask, audit, hold, log_in, number, offer, pick, refill, rename, replace, sell, share, spin]
-ACTIONS += [stamp, weigh]
+ACTIONS += [queue, stamp, weigh]
 ROUTES = {action.__name__: action for action in ACTIONS}
 ROUTES["restock"] = lambda db, text: rows(db, "UPDATE shop SET stock = stock + 10")
 ROUTES["connect"] = lambda db, text: rows(db, "UPDATE shop SET link = ?", secrets.token_hex(16))

@@ -167,6 +167,12 @@ fn new_rows_must_not_swap_numbers_that_their_requests_have_brought() {
 }
 
 #[test]
+fn a_warning_names_the_column_that_is_wrong_and_not_one_that_is_drawn() {
+    let screen = race(&["/queue"], "stale", 0);
+    assert!(screen.contains("(place is"), "{screen}");
+}
+
+#[test]
 fn a_waiting_time_is_no_damage_whoever_wins_and_calls_for_no_retry() {
     for way in ["timing", "counting"] {
         let screen = race(&["/close", "/reopen", "/close/as-staff"], way, 0);
