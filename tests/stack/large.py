@@ -6,7 +6,8 @@ from pathlib import Path
 
 import debian
 from images import BASE, PATH, Image, accounts, skeleton
-from layers import Entry, Layer, of_directory, of_entries, of_packages
+from layers import Entry, of_directory, of_packages
+from recipes import from_conda, system
 
 PRETALX = "pretalx[postgres]==2026.2.1"
 MAILPIT = "mailpit=1.30.1"
@@ -15,19 +16,6 @@ REDMINE_ENTRY = b'#!/bin/sh\nset -e\nbundle exec rake db:migrate\nrm -f tmp/pids
 REDMINE_DATABASE = b"""production:
   {adapter: postgresql, host: db, database: redmine, username: postgres, password: "<%= ENV['REDMINE_DB_PASSWORD'] %>"}
 """
-
-
-def system(packages: list[str], entries: list[Entry]) -> list[Layer]:
-    zone = Entry("etc/localtime", target="/usr/share/zoneinfo/Etc/UTC")
-    programs = of_packages(packages, "zstd", above=BASE)
-    return [skeleton(), of_packages(BASE, "gzip"), programs, of_entries([zone, *entries])]
-
-
-def from_conda(root: Path, prefix: str, *arguments: str) -> None:
-    """Installs below `root` what is to run at `prefix`."""
-    place = ["--prefix", f"{root}{prefix}", "--relocate-prefix", prefix]
-    channel = ["--override-channels", "--channel", "conda-forge"]
-    subprocess.run(["micromamba", "create", "--quiet", "--yes", *place, *channel, *arguments], check=True)
 
 
 def redmine() -> Image:
