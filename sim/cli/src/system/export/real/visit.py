@@ -122,7 +122,8 @@ class Visitor:
         if any(int(number) not in self.values for number in MARK.findall(head + body)):
             return None
         first, *lines = head.split("\r\n")
-        (method, path, _), headers = first.split(" "), dict(self.fill(line, "").split(": ", 1) for line in lines)
+        (method, path, _), fields = first.split(" "), (self.fill(line, "").split(": ", 1) for line in lines)
+        headers = {name.lower(): value for name, value in fields}
         recorded = dict(pair.split("=", 1) for pair in headers.pop("cookie", "").split("; ") if "=" in pair)
         if cookies := recorded | self.cookies.get(self.steps[str(step)]["user"], {}):
             headers["cookie"] = "; ".join(f"{name}={value}" for name, value in cookies.items())

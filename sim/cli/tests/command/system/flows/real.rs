@@ -47,6 +47,9 @@ fn a_kill_is_reproduced_and_its_export_has_no_password_unasked() {
     assert!(sandbox.read("export/README.md").contains("real/steps/0.http"));
 
     sandbox.line(&format!("export {case} --out export --with-secrets"), 0);
+    // A browser writes names with capitals, and its length no longer fits once a value has been filled in.
+    let sign_up = sandbox.read("export/real/steps/0.http").replacen("\r\n", "\r\nContent-Length: 1\r\n", 1);
+    sandbox.write("export/real/steps/0.http", &sign_up);
     let said = reproduce(&sandbox, &["half"]).exits_with(1);
     assert!(said.contains("create-article (again) => 409"), "{said}");
 }
