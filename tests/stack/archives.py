@@ -1,4 +1,4 @@
-"""Images as archives in the cache, which a system file or a Compose file names as `images/NAME.tar`."""
+"""Images as archives in the cache, which a system file names as `images/NAME.tar`."""
 
 import io
 import json
@@ -12,12 +12,12 @@ from images import Image
 
 
 def save(image: Image, path: Path) -> None:
-    """As `docker save` does. After `docker load`, an engine knows the image by the same name as a Compose file does."""
+    """As `docker save` does. After `docker load`, an engine knows the image as `images/NAME`."""
     root = {"type": "layers", "diff_ids": [layer.diff_id for layer in image.layers]}
     names = [f"layer-{number}" for number in range(len(image.layers))]
     documents = {
         "config.json": {"os": "linux", "architecture": "amd64", "config": image.config, "rootfs": root},
-        "manifest.json": [{"Config": "config.json", "RepoTags": [f"images/{path.name}:latest"], "Layers": names}],
+        "manifest.json": [{"Config": "config.json", "RepoTags": [f"images/{path.stem}:latest"], "Layers": names}],
     }
     unfinished = path.with_suffix(".part")
     with tarfile.open(unfinished, "w") as archive:

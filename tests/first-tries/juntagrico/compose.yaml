@@ -1,5 +1,5 @@
 x-juntagrico: &juntagrico
-  image: images/juntagrico.tar
+  image: images/juntagrico
   environment:
     SECRET_KEY: only-for-this-test
     DATABASE_PASSWORD: juntagrico-db-pass
@@ -22,7 +22,7 @@ services:
     depends_on:
       prepare: {condition: service_completed_successfully}
   db:
-    image: images/postgres.tar
+    image: images/postgres
     restart: unless-stopped
     environment: {POSTGRES_USER: juntagrico, POSTGRES_PASSWORD: juntagrico-db-pass, POSTGRES_DB: juntagrico}
     volumes: ["db:/var/lib/postgresql/data"]
@@ -31,7 +31,7 @@ services:
       interval: 5s
       retries: 30
   mail:
-    image: images/mailpit.tar
+    image: images/mailpit
     restart: unless-stopped
     environment: {MP_DISABLE_VERSION_CHECK: "true", MP_SMTP_DISABLE_RDNS: "true"}
 volumes: {db: {}}

@@ -1,5 +1,5 @@
 x-web: &web
-  image: images/mailman.tar
+  image: images/mailman
   environment:
     SECRET_KEY: only-for-this-test
     DATABASE_PASSWORD: mailman-db-pass
@@ -9,7 +9,7 @@ x-web: &web
     - ./prepare.py:/srv/prepare.py:ro
 services:
   core:
-    image: images/mailman.tar
+    image: images/mailman
     restart: unless-stopped
     command: master --force
     environment: {MAILMAN_CONFIG_FILE: /srv/mailman.cfg}
@@ -34,7 +34,7 @@ services:
     depends_on:
       prepare: {condition: service_completed_successfully}
   db:
-    image: images/postgres.tar
+    image: images/postgres
     restart: unless-stopped
     environment: {POSTGRES_USER: mailman, POSTGRES_PASSWORD: mailman-db-pass, POSTGRES_DB: mailman}
     volumes: ["db:/var/lib/postgresql/data", "./databases.sql:/docker-entrypoint-initdb.d/databases.sql:ro"]
@@ -43,7 +43,7 @@ services:
       interval: 5s
       retries: 30
   mail:
-    image: images/mailpit.tar
+    image: images/mailpit
     restart: unless-stopped
     environment: {MP_DISABLE_VERSION_CHECK: "true", MP_SMTP_DISABLE_RDNS: "true"}
     ports: ["127.0.0.1:21931:8025"]

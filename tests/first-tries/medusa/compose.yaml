@@ -1,5 +1,5 @@
 x-medusa: &medusa
-  image: images/medusa.tar
+  image: images/medusa
   volumes:
     - ./medusa-config.js:/srv/medusa-config.js:ro
     - static:/srv/static
@@ -38,7 +38,7 @@ services:
     depends_on:
       prepare: {condition: service_completed_successfully}
   db:
-    image: images/postgres.tar
+    image: images/postgres
     restart: unless-stopped
     command: postgres -c jit=off # this image has no LLVM
     environment: {POSTGRES_USER: medusa, POSTGRES_PASSWORD: medusa-db-pass, POSTGRES_DB: medusa}
@@ -48,7 +48,7 @@ services:
       interval: 5s
       retries: 30
   redis:
-    image: images/redis.tar
+    image: images/redis
     restart: unless-stopped
     volumes: ["redis:/data"]
 volumes: {db: {}, redis: {}, static: {}}

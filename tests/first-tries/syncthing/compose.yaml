@@ -1,6 +1,6 @@
 services:
   syncthing:
-    image: images/syncthing.tar
+    image: images/syncthing
     hostname: my-syncthing
     restart: unless-stopped
     environment:
