@@ -49,6 +49,37 @@ fn visit() -> Value {
 }
 
 #[test]
+fn an_id_is_taken_from_its_object_and_not_from_a_part_that_repeats_it() {
+    for id in [json!("reg_01K9Z4QW7XB2"), json!(7)] {
+        let region = json!({"region": {"countries": [{"region_id": id}], "id": id}});
+        let path = format!("GET /regions/{}", id.to_string().trim_matches('"'));
+        let entries = [entry(0, "POST /regions", &format!("201\n\n{region}")), entry(1, &path, "200")];
+        let har = json!({"log": {"entries": entries}});
+        let draft = draft(&["--har", name(&file(har.to_string()))]).expect("a draft");
+        assert_eq!(table(&draft)["flow"][0]["step"][0]["extract"], json!({"regions_id": "/region/id"}));
+    }
+}
+
+#[test]
+fn a_signed_token_in_a_mailed_link_is_linked_although_a_slash_follows_it() {
+    for token in ["MQ:1vdXyz:Qm7_k2Lp-9aBcD4e", "eyJhbGc9.eyJpZCI6Mn0.k2Lp+9aB|7"] {
+        let mail = json!({"Text": format!("Go to http://shop.example/confirm/{token}/\r\nThank you")});
+        let entries = [
+            entry(0, "GET /mails/latest", &format!("200\n\n{mail}")),
+            entry(1, &format!("GET /confirm/{token}/"), "200"),
+        ];
+        let draft = draft(&["--har", name(&file(json!({"log": {"entries": entries}}).to_string()))])
+            .expect("a draft");
+        assert_eq!(
+            table(&draft)["flow"][0]["step"][1]["path"],
+            "/confirm/${confirm_id}/",
+            "{}",
+            text(&draft)
+        );
+    }
+}
+
+#[test]
 fn a_visit_becomes_a_flow_with_extractions() {
     let draft = draft(&["--har", name(&file(visit().to_string()))]).expect("a draft");
     let pattern = r"value='([^']*)'[^>]*?\sname='csrf'";

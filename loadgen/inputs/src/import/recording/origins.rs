@@ -334,6 +334,7 @@ impl Origins {
             Ok(json) => found.json(&json, "", ["", ""]),
             Err(_) => found.html(&response.body),
         }
+        found.put_the_outermost_first();
         self.passwords.extend(password_fields(&response.body));
         found.headers(response);
         if matches!(&exchange.body, Some(super::Payload::Text(body)) if body.contains("\"number\"")) {

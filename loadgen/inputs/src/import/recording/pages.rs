@@ -144,7 +144,10 @@ impl Pages {
                 Some(after(position(&plain, text, value)?, &format!("{before}{shape}"), &plain))
             };
             // A token in a path ends at a slash, which tokens of other kinds may have.
-            let in_a_path = || (value.len() >= 16).then(|| counted("[-A-Za-z0-9_]{16,}".to_owned()))?;
+            let in_a_path = || {
+                let shapes = ["[-A-Za-z0-9_]{16,}", "[-A-Za-z0-9_.~+=%:|]{16,}"];
+                shapes.into_iter().filter(|_| value.len() >= 16).find_map(|shape| counted(shape.to_owned()))
+            };
             // A quoted value may have any characters.
             let quote = text[..at].chars().next_back().filter(|it| "\"'".contains(*it));
             let quoted = || counted(format!("[^{}]+", quote?));

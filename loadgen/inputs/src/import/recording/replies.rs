@@ -80,6 +80,14 @@ impl Found {
         }
     }
 
+    /// An object's id is often repeated in its parts, and those may be missing from another reply.
+    pub(super) fn put_the_outermost_first(&mut self) {
+        self.all.sort_by_key(|(_, origin)| match &origin.extraction {
+            Extraction::Pointer(pointer) => pointer.matches('/').count(),
+            _ => 0,
+        });
+    }
+
     /// `<input name="csrf" value="…">` and `<meta name="csrf-token" content="…">`.
     pub(super) fn html(&mut self, body: &str) {
         // Each form of a page may have a token of its own, under the same name.
