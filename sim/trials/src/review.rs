@@ -216,8 +216,9 @@ impl Rehearsal {
         };
         if self.credentials.is_some() && self.second_user.is_none() && self.counts()[0] > 0 {
             all.push(
-                "no step was sent by two users at once, since no further user could sign in: add a sign-up to the visit, or \
-                 name two accounts in the workload's `env`, as USERNAME and PASSWORD, and USERNAME_2 and PASSWORD_2"
+                "no step was sent by two users at once, since no further user could sign in as the first one has: begin the \
+                 visit with a sign-up, or name two accounts in the workload's `env`, as USERNAME and PASSWORD, and \
+                 USERNAME_2 and PASSWORD_2"
                     .into(),
             );
         }

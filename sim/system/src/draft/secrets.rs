@@ -48,7 +48,7 @@ pub(super) fn replace(parts: &mut [Part], stand_ins: &mut StandIns, notes: &mut 
     }
     if !stand_ins.is_empty() {
         let note = "secrets have stand-ins, the same wherever they stand. If an image has one built in, write \
-                    ${env:NAME} in its place";
+                    ${env:NAME} in its place. While you record a visit, the system has the real ones";
         notes.push(note.to_owned());
     }
 }
