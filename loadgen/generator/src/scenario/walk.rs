@@ -58,6 +58,9 @@ pub struct Step {
     /// It is sent again until its reply matches.
     #[doc(hidden)]
     pub waits: bool,
+    /// The limit of that, or else zero.
+    #[doc(hidden)]
+    pub longest_wait: Duration,
     /// The pause after it.
     pub think: Duration,
     /// Among the setup and then the load.
@@ -172,6 +175,7 @@ impl Script {
                     session: scenario.call(call).turn.as_ref().map(|turn| turn.session),
                     is_a_message: scenario.call(call).is_a_message(),
                     waits: scenario.call(call).wait.is_some(),
+                    longest_wait: scenario.call(call).wait.as_ref().map_or(Duration::ZERO, |wait| wait.most),
                     think: *think.start(),
                     call,
                     flow,

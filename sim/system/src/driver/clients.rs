@@ -1,7 +1,7 @@
 //! A workload from its set-up until the system has recovered: it must serve before the faults, and again after them.
 
 use super::findings::Found;
-use super::patience::{Backoff, until};
+use super::patience::{Backoff, GLANCE, until};
 use super::{Driver, Halt, Host, Phase};
 use crate::system::{Load, Process};
 use futures::future::{join, join_all};
@@ -10,6 +10,7 @@ use seedstorm_story::dumps::steady_part;
 use seedstorm_workloads::journal::{Entry, Journal};
 use seedstorm_workloads::spec::Kind;
 use seedstorm_workloads::{Client, Run, Target, Workload};
+use std::cell::Cell;
 use std::collections::BTreeSet;
 use std::sync::Arc;
 use std::time::Duration;
@@ -214,7 +215,7 @@ impl<H: Host> Clients<'_, H> {
     async fn learn_what_works(&self, run: &Run) {
         let driver = self.driver;
         if run.is_learning() {
-            let _ = timeout(driver.recovery(), until(|| !run.is_learning())).await;
+            self.comes_within_recovery(run, || !run.is_learning()).await;
         }
         let do_all_work = || {
             run.expect_what_works();
@@ -271,7 +272,7 @@ impl<H: Host> Clients<'_, H> {
 
     /// What is still wrong when the time for it is up, each with its request.
     async fn wait_for_service(&self, run: &Run) -> Vec<(Option<String>, String)> {
-        if timeout(self.driver.recovery(), until(|| run.complaint().is_none())).await.is_ok() {
+        if self.comes_within_recovery(run, || run.complaint().is_none()).await {
             return Vec::new();
         }
         let lines = |request: &Option<String>| {
@@ -281,6 +282,27 @@ impl<H: Host> Clients<'_, H> {
             .into_iter()
             .map(|(request, text)| (request.clone(), text + &lines(&request)))
             .collect()
+    }
+
+    /// The time in which a flow waits for a result does not count, since the system answers its polls.
+    async fn comes_within_recovery(&self, run: &Run, holds: impl Fn() -> bool) -> bool {
+        let (polled, mut credit) = (Cell::new(Duration::ZERO), run.longest_polling());
+        let glance = || {
+            if run.is_polling() {
+                polled.update(|time| time + GLANCE);
+            }
+            holds()
+        };
+        let mut left = self.driver.recovery();
+        while timeout(left, until(glance)).await.is_err() {
+            left = polled.take().min(credit);
+            credit -= left;
+            // Each try begins with a glance, which stands for no time.
+            if left <= GLANCE {
+                return false;
+            }
+        }
+        true
     }
 
     /// Those of the machine that has failed last. The mistake may be behind it, so the errors of others follow.

@@ -4,7 +4,7 @@ use rt::time::{Instant, sleep};
 use std::time::Duration;
 
 /// How often a condition is looked at.
-const GLANCE: Duration = Duration::from_millis(50);
+pub(super) const GLANCE: Duration = Duration::from_millis(50);
 
 pub(crate) async fn until(holds: impl Fn() -> bool) {
     while !holds() {

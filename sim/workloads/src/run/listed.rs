@@ -5,11 +5,16 @@ use super::health::Health;
 use super::{Client, Run};
 use crate::listed::Listed;
 use crate::protocol::{Failure, Reason, Sign};
+use rt::time::timeout;
 use serde_json::Value;
 use std::collections::BTreeSet;
+use std::pin::pin;
+use std::time::Duration;
 
 /// A request that creates something may work only once, and then meet its own traces.
 const ENOUGH: u32 = 3;
+/// The timeout of a poll begins only when its connection stands.
+const GRACE: Duration = Duration::from_millis(100);
 /// These 4xx speak of the server: it is too slow, not the leader, or too busy, or a gateway has given up on it.
 const OF_THE_SERVER: [u16; 4] = [408, 421, 429, 499];
 /// The refusals of gRPC that are about the request: `INVALID_ARGUMENT`, `PERMISSION_DENIED`, `UNIMPLEMENTED` and
@@ -30,6 +35,8 @@ pub(super) struct Record {
     /// The last round in which it was served.
     round: u32,
     last_failure: String,
+    /// The clients that are within its `wait`, and get answers there.
+    polling: BTreeSet<u32>,
     /// The clients that were told to log in, each with the round.
     turned_away: BTreeSet<(u32, u32)>,
 }
@@ -66,6 +73,18 @@ impl Run {
     pub fn is_learning(&self) -> bool {
         let (shared, most_failures) = (self.shared.lock(), 2 + self.targets.len().min(5));
         shared.listed.iter().any(|it| it.served < ENOUGH && it.failed < most_failures)
+    }
+
+    /// True while a client is within the `wait` of a step, and the system answers its polls.
+    #[doc(hidden)]
+    pub fn is_polling(&self) -> bool {
+        self.shared.lock().listed.iter().any(|record| !record.polling.is_empty())
+    }
+
+    /// The most that such steps can take in the laps that show whether a flow works.
+    #[doc(hidden)]
+    pub fn longest_polling(&self) -> Duration {
+        self.workload.flow.iter().map(|step| step.longest_wait).sum::<Duration>() * ENOUGH
     }
 
     /// From now on, those of the workload's `requests` that have worked so far are expected to.
@@ -125,8 +144,8 @@ impl Run {
             };
             return all.filter(|(_, it)| it.is_owed(shared.round)).map(complaint).collect();
         }
-        let first =
-            all.clone().take(3).map(|(request, it)| format!("; `{}`: {}", request.title, it.last_failure));
+        let failed = all.clone().filter(|(_, record)| !record.last_failure.is_empty()).take(3);
+        let first = failed.map(|(request, record)| format!("; `{}`: {}", request.title, record.last_failure));
         let complaint =
             || format!("none of the `requests` worked {ENOUGH} times{}", String::from_iter(first));
         Vec::from_iter(all.all(|(_, it)| !it.works()).then(|| (None, complaint())))
@@ -178,6 +197,18 @@ impl Client {
         }
     }
 
+    /// A poll that fails ends its step. So a step that outlasts the timeout of one poll is getting answers.
+    async fn poll(&mut self, index: usize, part: usize) -> Result<(), Failure> {
+        let mut step = pin!(self.session.visit(part));
+        if let Ok(answer) = timeout(self.run.workload.settings.timeout + GRACE, step.as_mut()).await {
+            return answer;
+        }
+        self.run.shared.lock().listed[index].polling.insert(self.process);
+        let answer = step.await;
+        self.run.shared.lock().listed[index].polling.remove(&self.process);
+        answer
+    }
+
     pub(super) async fn send_listed(&mut self, index: usize) -> Result<Value, Failure> {
         let (workload, machine) = (self.run.workload.clone(), self.session.target().name.clone());
         let (request, round) = (&workload.listed[index], self.run.shared.lock().round);
@@ -188,6 +219,9 @@ impl Client {
             workload.flow.get(index).is_none_or(|step| self.session.walk.values_for(step).is_some());
         let pending = is_sent.then(|| self.invoke_as("request", &request.title, None, Value::Null));
         let answer = match request.part {
+            Some(part) if workload.flow.get(part).is_some_and(|step| step.waits) => {
+                self.poll(index, part).await
+            }
             Some(part) => self.session.visit(part).await,
             None => self.session.send(&request.key).await.map(drop),
         };

@@ -22,6 +22,8 @@ mod lost_jobs;
 #[cfg(feature = "second-tier")]
 mod overlap;
 #[cfg(feature = "second-tier")]
+mod polls;
+#[cfg(feature = "second-tier")]
 mod real;
 mod record;
 #[cfg(feature = "second-tier")]
