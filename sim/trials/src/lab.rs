@@ -211,6 +211,6 @@ pub trait Lab {
     async fn foreign_keys(&self) -> BTreeSet<(usize, [String; 4])>;
     /// Advances the counters of ids in the open stores, as inserts do that are rolled back.
     async fn burn_ids(&self);
-    /// Deletes keys or a file.
+    /// Deletes keys, a file, or the rows of a table in a server of SQL.
     async fn lose(&self, asset: &Asset);
 }

@@ -1,7 +1,7 @@
 //! Reads every schema of MySQL or MariaDB that the user may see.
 
 use super::client::{Client, ColumnType, ResultSet};
-use crate::sql::dump::{Row, Sql, contents, pairs, selecting, tuples};
+use crate::sql::dump::{Row, Sql, contents, empty, pairs, selecting, tuples};
 use crate::stores::table::{Contents, blob, text};
 use crate::stores::{ClientError, Dump, Reading, Wire};
 use crate::{Login, exact_json};
@@ -22,6 +22,14 @@ struct Server {
     prepared: Option<String>,
     /// For each table with invisible columns, a query that has those too. It is slow to find them, so that is done once.
     with_all_columns: BTreeMap<String, String>,
+}
+
+/// The query for the name of each table, and for how a query names it.
+fn listing() -> String {
+    format!(
+        "SELECT {NAME}, {SOURCE} \
+         FROM information_schema.tables WHERE {SCOPE} AND table_type IN ('BASE TABLE', 'SYSTEM VERSIONED')"
+    )
 }
 
 pub(super) fn connect(wire: Wire, login: Login) -> Reading<'static, Box<dyn Dump>> {
@@ -46,11 +54,7 @@ pub(super) fn connect(wire: Wire, login: Login) -> Reading<'static, Box<dyn Dump
 
 impl Dump for Server {
     fn contents(&mut self) -> Reading<'_, Contents> {
-        let sql = format!(
-            "START TRANSACTION READ ONLY; \
-             SELECT {NAME}, {SOURCE} \
-             FROM information_schema.tables WHERE {SCOPE} AND table_type IN ('BASE TABLE', 'SYSTEM VERSIONED')"
-        );
+        let sql = format!("START TRANSACTION READ ONLY; {}", listing());
         Box::pin(async move {
             let mut listed = self.ask(&sql).await?;
             for source in listed.iter_mut().filter_map(|row| row.get_mut(1)?.as_mut()) {
@@ -72,6 +76,10 @@ impl Dump for Server {
             let script: String = self.ask(&statements).await?.into_iter().flatten().flatten().collect();
             self.ask(&(script + "COMMIT")).await.map(drop)
         })
+    }
+
+    fn lose<'a>(&'a mut self, table: &'a str) -> Reading<'a, ()> {
+        Box::pin(async move { empty(self, &listing(), table).await })
     }
 
     fn id_columns(&mut self) -> Reading<'_, Vec<(String, String)>> {

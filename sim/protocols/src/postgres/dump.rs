@@ -1,7 +1,7 @@
 //! Reads every schema of one database of PostgreSQL.
 
 use super::client::Client;
-use crate::sql::dump::{Row, Sql, contents, only_value, pairs, selecting, tuples, unexpected};
+use crate::sql::dump::{Row, Sql, contents, empty, only_value, pairs, selecting, tuples, unexpected};
 use crate::stores::table::{Contents, blob, text};
 use crate::stores::{ClientError, Dump, Reading, Wire};
 use crate::{Login, exact_json};
@@ -86,6 +86,10 @@ impl Dump for Database {
 
     fn foreign_keys(&mut self) -> Reading<'_, Vec<[String; 4]>> {
         Box::pin(async move { self.ask(FOREIGN_KEYS).await.map(tuples) })
+    }
+
+    fn lose<'a>(&'a mut self, table: &'a str) -> Reading<'a, ()> {
+        Box::pin(empty(self, TABLES, table))
     }
 
     fn has_routines(&mut self) -> Reading<'_, bool> {

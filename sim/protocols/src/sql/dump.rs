@@ -49,6 +49,18 @@ pub(crate) async fn contents(sql: &mut impl Sql, listed: &[Row]) -> Result<Conte
     Ok(contents)
 }
 
+/// Deletes the rows of a table. The `listing` gives what [`contents`] takes.
+pub(crate) async fn empty(sql: &mut impl Sql, listing: &str, table: &str) -> Result<(), ClientError> {
+    for row in sql.ask(listing).await? {
+        if let [Some(name), Some(source)] = &row[..]
+            && name == table
+        {
+            sql.ask(&format!("DELETE FROM {source}")).await?;
+        }
+    }
+    Ok(())
+}
+
 async fn sizes<S: Sql>(sql: &mut S, tables: &[(&str, &str)]) -> Result<Vec<usize>, ClientError> {
     if tables.is_empty() {
         return Ok(Vec::new());

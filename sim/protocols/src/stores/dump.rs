@@ -28,7 +28,7 @@ pub(crate) trait Dump: Send {
         Box::pin(async { Ok(Vec::new()) })
     }
 
-    /// Deletes the keys of a pattern, in a store that has keys.
+    /// Deletes the keys of a pattern, or the rows of a table.
     fn lose<'a>(&'a mut self, _pattern: &'a str) -> Reading<'a, ()> {
         Box::pin(async { Ok(()) })
     }

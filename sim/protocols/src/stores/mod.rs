@@ -111,7 +111,7 @@ impl Store {
         self.run(|dump| dump.foreign_keys()).await
     }
 
-    /// Deletes the keys of a pattern, as a cache may at any time. A store without keys loses nothing.
+    /// Deletes the keys of a pattern, as a cache may at any time, or the rows of a table of SQL. MongoDB loses nothing.
     ///
     /// # Errors
     /// If the server fails or refuses.
