@@ -177,10 +177,18 @@ impl Part {
         self.is_application() && (self.health_url().is_some() || self.port().is_some_and(is_published))
     }
 
-    /// The least is the likeliest to be what users talk to, and to speak HTTP.
-    pub(super) fn rank(&self) -> impl Ord + use<> {
+    /// The least is the likeliest to be what users talk to, and to speak HTTP. Without a proxy in the stack, they
+    /// can reach only a published port.
+    pub(super) fn rank(&self, has_a_proxy: bool) -> impl Ord + use<> {
         let is_certain =
             self.health_url().is_some() || self.port().is_some_and(|port| WEB_PORTS.contains(&port));
-        (!is_certain, self.role.is_some(), self.service.published.is_empty(), self.service.build.is_none())
+        let is_private = self.service.published.is_empty();
+        (
+            is_private && !has_a_proxy,
+            !is_certain,
+            self.role.is_some(),
+            is_private,
+            self.service.build.is_none(),
+        )
     }
 }

@@ -165,6 +165,21 @@ fn a_recording_goes_to_the_service_of_its_origin_with_the_stand_in_of_its_passwo
 }
 
 #[test]
+fn a_flow_goes_to_a_service_that_users_can_reach() {
+    let api = "api: { image: api, ports: ['5002:5002'] }";
+    let checked = "healthcheck: { test: [CMD, curl, 'http://localhost:8080/'] }";
+    for (services, machine) in [
+        (format!("{api}, shop: {{ image: shop, expose: [8080] }}"), "api"),
+        (format!("{api}, shop: {{ image: shop, {checked} }}"), "api"),
+        (format!("{api}, shop: {{ image: shop, ports: [8080] }}"), "shop"),
+        ("web: { image: nginx, ports: [80] }, shop: { image: shop, expose: [8080] }".to_owned(), "shop"),
+    ] {
+        let (flow, notes) = flow_of(&format!("services: {{ {services} }}"), &[]);
+        assert_eq!(flow["machines"].as_str(), Some(machine), "{services}: {notes}");
+    }
+}
+
+#[test]
 fn the_best_source_of_a_flow_is_taken_and_the_others_are_named() {
     let collection = r#"{"info": {"name": "a"}, "item": [{"name": "b", "request": "http://localhost/b"}]}"#;
     let files = [

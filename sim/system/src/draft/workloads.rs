@@ -49,7 +49,8 @@ impl Stack {
         let machines = Vec::from_iter(parts.iter().filter(|part| !part.is_job));
         let mut fronts = machines.clone();
         fronts.retain(|part| matches!(part.role, None | Some(Role::Proxy)) && part.http().is_some());
-        fronts.sort_by_key(|part| part.rank());
+        let has_a_proxy = machines.iter().any(|part| part.role == Some(Role::Proxy));
+        fronts.sort_by_key(|part| part.rank(has_a_proxy));
         if let Some(flow) = self.flow(&fronts, parts) {
             return self.of_http(&flow, &fronts, parts);
         }
