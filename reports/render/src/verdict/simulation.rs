@@ -5,7 +5,7 @@ use crate::causes::causes;
 use crate::format::{count, list, plural};
 use crate::marks::Topic;
 use crate::model::{SeedResult, SeedVerdict, SimulationReport};
-use crate::record::{CaseOutcome, DIFFERENCE};
+use crate::record::{CaseOutcome, DIFFERENCE, Outcome};
 use crate::totals::Campaign;
 
 /// The verdict of a run by itself.
@@ -91,9 +91,14 @@ pub(super) fn judge_simulation(simulation: &SimulationReport, interrupted: bool,
 fn outcomes(simulation: &SimulationReport, campaign: &Campaign) -> Vec<String> {
     let (held, ran, mut parts) = (campaign.held, simulation.ran(), Vec::new());
     // A flow is measured in trials and causes.
-    let has_trials = !simulation.record().grid.is_empty();
+    let grid = simulation.record().grid;
+    let has_trials = !grid.is_empty();
     parts.extend(match (held == ran, ran) {
-        _ if has_trials => campaign.violated.is_empty().then(|| "nothing failed".to_owned()),
+        _ if has_trials && !campaign.violated.is_empty() => None,
+        _ if grid.cells.iter().any(|cell| cell.outcome == Outcome::Unconfirmed) => {
+            Some("damage was seen, but not confirmed".to_owned())
+        }
+        _ if has_trials => Some("nothing failed".to_owned()),
         (true, 1) => Some("the seed passed".to_owned()),
         (true, _) => Some(format!("all {} seeds passed", count(ran))),
         (false, _) => Some(format!("{} of {} seeds passed", count(held), count(ran))),

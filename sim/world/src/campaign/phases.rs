@@ -93,6 +93,11 @@ impl<'a> Campaign<'a> {
         Campaign { learns: self.options.scenario.scenario.branches(), shrinks: true, ..self }
     }
 
+    /// The time of the first seed, which has started the system. Zero until that has ended.
+    pub(super) fn boot(&self) -> Duration {
+        self.stragglers.lock().first().unwrap_or_default()
+    }
+
     pub(super) fn note(&self, plan: &Plan, job: usize, answer: &Answer) {
         if self.learns {
             self.dossier.lock().add(plan, job, &answer.result);
@@ -195,7 +200,7 @@ impl<'a> Campaign<'a> {
         };
         shrink::shrink_each_cause(
             self.options,
-            &self.crew,
+            (&self.crew, self.boot()),
             report,
             (start, &self.suspects.lock().harm),
             lasts.min(self.crew.left()),

@@ -30,7 +30,13 @@ impl Campaign<'_> {
     /// The time that seeds still have.
     fn left_for_seeds(&self) -> Duration {
         let lasts = self.options.lasts.filter(|_| self.shrinks && self.has_failed.load(Ordering::Relaxed));
-        self.crew.left().saturating_sub(LONGEST_SHRINKING.min(lasts.unwrap_or_default() / LAST_PART))
+        let for_shrinking = LONGEST_SHRINKING.min(lasts.unwrap_or_default() / LAST_PART);
+        // A smaller case needs a boot of its own.
+        self.crew.left().saturating_sub(if self.boot() < for_shrinking {
+            for_shrinking
+        } else {
+            Duration::ZERO
+        })
     }
 
     fn is_over(&self, patience: &Patience) -> bool {

@@ -88,14 +88,15 @@ pub fn shrink_failures(
     lasts: Duration,
     tried: impl Fn() + Sync,
 ) {
-    shrink_each_cause(options, &Crew::new(options), report, (|_| None, &BTreeMap::new()), lasts, tried);
+    let (crew, harm) = (Crew::new(options), BTreeMap::new());
+    shrink_each_cause(options, (&crew, Duration::ZERO), report, (|_| None, &harm), lasts, tried);
 }
 
 /// A seed that has a [`Start`] gets that as its smallest case at least, unless the whole campaign is out of time. Of the
-/// others, those that have done most `harm` come first.
+/// others, those that have done most `harm` come first. `boot` is the time that a run from the start has taken.
 pub(super) fn shrink_each_cause(
     options: &SweepOptions,
-    crew: &Crew,
+    (crew, boot): (&Crew, Duration),
     report: &mut SimulationReport,
     (start, harm): (impl Fn(u64) -> Option<Start>, &BTreeMap<u64, u8>),
     lasts: Duration,
@@ -121,8 +122,9 @@ pub(super) fn shrink_each_cause(
         // With a case that is known to be small, others may turn out to have another cause.
         let share = left / u32::try_from(waiting.len() + 1).unwrap_or(u32::MAX);
         let seed = &mut report.seeds[index];
-        // The smallest case has to run once more for its files, and no deadline ends that run.
-        let crew = &crew.sparing(Duration::try_from_secs_f64(seed.wall_seconds).unwrap_or_default());
+        // The smallest case has to run once more for its files, from the start, and no deadline ends that run.
+        let crew =
+            &crew.sparing(Duration::try_from_secs_f64(seed.wall_seconds).unwrap_or_default().max(boot));
         let search = Search { options, crew, lasts: share.max(SHORTEST), tells: true };
         if crew.left().is_zero() {
             add_note(seed, NO_TIME);

@@ -62,7 +62,7 @@ pub(super) struct Suspects {
     open: BTreeMap<u64, Vec<Suspicion>>,
     /// By its seed, that of each confirmed failure.
     pub(super) harm: BTreeMap<u64, u8>,
-    /// The sweep is under way, so they wait until the time gets short.
+    /// The sweep is under way, so they may wait for others until the time gets short.
     pub(super) can_wait: bool,
     is_due: bool,
     longest: Option<Duration>,
@@ -204,7 +204,8 @@ impl Campaign<'_> {
     }
 
     /// Whether seeds have to make way. Without a limit of time they never do unasked, so that the same seeds are confirmed
-    /// with any number of jobs.
+    /// with any number of jobs. With one, they do once every job can have something to judge: a trial that has seen damage
+    /// proves nothing until then, so more of those are worth less.
     pub(super) fn is_time_to_confirm(&self) -> bool {
         let (mut suspects, lasts) = (self.suspects.lock(), self.options.lasts);
         let (chosen, divergences) = (suspects.choose(), suspects.one_divergence_of_each_damage().len());
@@ -216,14 +217,14 @@ impl Campaign<'_> {
             .values()
             .filter(is_open)
             .map(|it| suspects.longest.unwrap_or(it.took * TIMES_ITS_SCOUT));
-        let jobs =
-            self.options.jobs.min(self.crew.fitting()).clamp(1, (chosen.len() + divergences).max(1)) as u32;
-        let boot = self.stragglers.lock().first().unwrap_or_default();
+        let (pending, all_jobs) = (chosen.len() + divergences, self.options.jobs.min(self.crew.fitting()));
+        let jobs = all_jobs.clamp(1, pending.max(1)) as u32;
+        let boot = self.boot();
         let needed = boot * BOOTS_IN_A_CONFIRMATION
             + (costs.sum::<Duration>() + boot / READS_IN_A_BOOT * divergences as u32) / jobs;
         let is_short = |lasts| !suspects.can_wait || self.crew.left() < needed.min(lasts / RESERVED_PART);
-        suspects.is_due |=
-            chosen.len() + divergences > 0 && (self.wishes.confirms_at_once || lasts.is_some_and(is_short));
+        let cannot_wait = lasts.is_some_and(|lasts| pending >= all_jobs || is_short(lasts));
+        suspects.is_due |= pending > 0 && (self.wishes.confirms_at_once || cannot_wait);
         suspects.is_due
     }
 

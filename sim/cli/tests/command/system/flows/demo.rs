@@ -1,6 +1,8 @@
 //! The demo, and what a new user may make of it.
 
 use crate::Sandbox;
+use std::io::{BufRead, BufReader};
+use std::process::Stdio;
 
 /// The demo with only the trials of one technique. Each edit replaces a text of one of its files.
 fn demo(technique: &str, edits: &[[&str; 3]]) -> Sandbox {
@@ -43,6 +45,19 @@ const ATTEMPTS: [[&str; 3]; 2] = [
 ];
 const ATOMIC_DEPOSIT: [&str; 3] =
     ["app.py", "balance = ?\", [balance + DEPOSIT]", "balance = balance + ?\", [DEPOSIT]"];
+
+#[test]
+fn with_a_limit_of_time_damage_is_confirmed_before_the_sweep_goes_on() {
+    let sandbox = demo("races", &[]);
+    let line = format!("test --for 1h {OPTIONS}");
+    let mut command = sandbox.command(&Vec::from_iter(line.split(' ')));
+    let mut campaign = command.stdout(Stdio::null()).stderr(Stdio::piped()).spawn().unwrap();
+    let lines = BufReader::new(campaign.stderr.take().unwrap()).lines().map(Result::unwrap);
+    let news = Vec::from_iter(lines.filter(|line| line.contains("violated serializability")).take(2));
+    campaign.kill().unwrap();
+    campaign.wait().unwrap();
+    assert!(news[0].starts_with("unconfirmed: seed 1 ") && news[1].starts_with("seed 1 "), "{news:?}");
+}
 
 #[test]
 fn the_race_shows_both_requests() {

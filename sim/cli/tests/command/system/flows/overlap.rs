@@ -67,6 +67,7 @@ fn a_confirmation_that_would_outlast_the_time_of_its_campaign_is_broken_off() {
     sandbox.write("seedstorm.toml", file("yielding-event-loop-that-starts-only-once"));
     let screen = sandbox.sweep("test --jobs 1 --for 12s", 2);
     assert!(!screen.contains("FAIL") && !screen.contains("PASS"), "{screen}");
+    assert!(!(screen.contains("unconfirmed: seed") && screen.contains("nothing failed")), "{screen}");
 }
 
 #[test]
