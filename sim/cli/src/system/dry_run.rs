@@ -35,7 +35,7 @@ pub(super) fn run(scenario: &SystemScenario) -> anyhow::Result<Answer> {
         BOOT.lock().take();
         eprintln!("{words}\n");
         SHOWN.lock().clear();
-        *BOOT.lock() = Some(Waiting::new("the system is starting"));
+        *BOOT.lock() = Some(Waiting::new("starting the system, and sending its requests"));
     };
     boot("Starting the system, to send each request once.");
     let record = scenario.dry_run(

@@ -7,8 +7,8 @@ use super::payloads::Payloads;
 use super::seeds::{WallLimit, Which};
 use super::warnings::Warnings;
 use super::worst;
-use crate::cases;
 use crate::report_files::put;
+use crate::{Waiting, cases};
 use anyhow::Context;
 use clap::Args;
 use reports::model::{BuildInfo, SeedResult, SeedVerdict, SimulationReport};
@@ -188,6 +188,7 @@ impl<const FILE: bool> Replay<FILE> {
         begin: impl Fn() + Send + Sync + 'static,
     ) -> anyhow::Result<(Outcome, Inputs)> {
         let (Picked { scenario, plan, replay, .. }, begin, mut inputs) = (picked, Arc::new(begin), None);
+        let is_of_a_system_file = scenario.program.system_file.is_some();
         let mut trial_of = |plan| {
             if inputs.is_some() && self.trace.is_asked_for() {
                 eprintln!(
@@ -200,6 +201,8 @@ impl<const FILE: bool> Replay<FILE> {
             inputs = Some(trial.inputs());
             trial
         };
+        // The nodes of a Rust scenario may print, and so does a trace.
+        let _waiting = (is_of_a_system_file && !self.trace.is_asked_for()).then(|| Waiting::new("replaying"));
         let outcome = match self.case {
             Some(_) => scenario.run_trial(trial_of(plan.clone())),
             None => scenario.run_to_a_verdict(plan.clone(), trial_of),
