@@ -284,25 +284,29 @@ impl<H: Host> Clients<'_, H> {
             .collect()
     }
 
-    /// The time in which a flow waits for a result does not count, since the system answers its polls.
+    /// The time in which a flow waits for a result does not count, as long as the system answers.
     async fn comes_within_recovery(&self, run: &Run, holds: impl Fn() -> bool) -> bool {
-        let (polled, mut credit) = (Cell::new(Duration::ZERO), run.longest_polling());
-        let glance = || {
+        let (polled, mut overtime) = (Cell::new(Duration::ZERO), Duration::ZERO);
+        let has_ended = || {
             if run.is_polling() {
                 polled.update(|time| time + GLANCE);
             }
-            holds()
+            holds() || run.has_failed_in_overtime()
         };
         let mut left = self.driver.recovery();
-        while timeout(left, until(glance)).await.is_err() {
-            left = polled.take().min(credit);
-            credit -= left;
+        while timeout(left, until(has_ended)).await.is_err() {
+            left = polled.get().min(run.longest_polling()) - overtime;
             // Each try begins with a glance, which stands for no time.
             if left <= GLANCE {
                 return false;
             }
+            if overtime.is_zero() {
+                run.begin_overtime();
+            }
+            overtime += left;
         }
-        true
+        self.driver.notes().of(self.load).polled = polled.get();
+        holds()
     }
 
     /// Those of the machine that has failed last. The mistake may be behind it, so the errors of others follow.

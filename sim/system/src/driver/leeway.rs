@@ -42,7 +42,8 @@ impl<H: Host> Driver<'_, H> {
         let (outage, recovery, healed_ns) =
             (self.host.leeway().outage, self.system.faults.recovery, self.notes().healed_ns);
         let took = Duration::from_nanos(self.host.now_ns().saturating_sub(healed_ns));
-        if !outage.is_zero() && took > recovery {
+        let polled = self.system.loads.iter().map(|load| self.notes().of(load).polled).max();
+        if !outage.is_zero() && took > recovery + polled.unwrap_or_default() {
             let (outage, took) = (outage.as_secs(), took.as_secs());
             let text = format!(
                 "after a fault of {outage} s, the system took {took} s to serve again, and `recovery` is {recovery:?}. \

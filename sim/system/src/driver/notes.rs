@@ -17,6 +17,7 @@ use crate::system::{Load, Probe, Question, System};
 use reports::record::{Check, Excuse, RunRecord, Signature};
 use seedstorm_workloads::journal::Entry;
 use std::collections::{BTreeMap, BTreeSet};
+use std::time::Duration;
 
 const LAST_LINES: usize = 12;
 
@@ -113,6 +114,8 @@ pub(crate) struct LoadNotes {
     pub(super) live_clients: u32,
     /// They are to be started afresh.
     pub(super) wants_new_clients: bool,
+    /// Of the latest wait for service, the time that its flow has spent in steps with `wait`.
+    pub(super) polled: Duration,
     /// When the last round of final reads began, and whether the history is complete with it.
     pub(super) final_reads_ns: Option<u64>,
     pub(super) is_complete: bool,

@@ -2,19 +2,15 @@
 //! learnt before the faults. Only those that were served again and again have to be served after them.
 
 use super::health::Health;
-use super::{Client, Run};
+use super::{Client, Run, Shared};
 use crate::listed::Listed;
 use crate::protocol::{Failure, Reason, Sign};
-use rt::time::timeout;
 use serde_json::Value;
 use std::collections::BTreeSet;
-use std::pin::pin;
 use std::time::Duration;
 
 /// A request that creates something may work only once, and then meet its own traces.
 const ENOUGH: u32 = 3;
-/// The timeout of a poll begins only when its connection stands.
-const GRACE: Duration = Duration::from_millis(100);
 /// These 4xx speak of the server: it is too slow, not the leader, or too busy, or a gateway has given up on it.
 const OF_THE_SERVER: [u16; 4] = [408, 421, 429, 499];
 /// The refusals of gRPC that are about the request: `INVALID_ARGUMENT`, `PERMISSION_DENIED`, `UNIMPLEMENTED` and
@@ -24,10 +20,20 @@ const OF_THE_CALL: [u8; 4] = [3, 7, 12, 16];
 /// What the requests begin with that may wait for news: a GET, and the blocking commands of Redis.
 const WAITING: [&str; 5] = ["GET /", "BL", "BRPOP", "BZ", "XREAD"];
 
+/// The time beyond `recovery` that a flow gets for its steps with `wait`.
+#[derive(Clone, Copy, Default, PartialEq)]
+pub(super) enum Overtime {
+    #[default]
+    NotBegun,
+    UnderWay,
+    /// A request that is owed has failed in it, which no wait explains.
+    Forfeited,
+}
+
 /// What has become of one request.
 #[derive(Clone, Default)]
 pub(super) struct Record {
-    has_succeeded: bool,
+    successes: u32,
     served: u32,
     failed: usize,
     /// It has to be served after the faults.
@@ -35,7 +41,7 @@ pub(super) struct Record {
     /// The last round in which it was served.
     round: u32,
     last_failure: String,
-    /// The clients that are within its `wait`, and get answers there.
+    /// The clients that are within its `wait`.
     polling: BTreeSet<u32>,
     /// The clients that were told to log in, each with the round.
     turned_away: BTreeSet<(u32, u32)>,
@@ -43,7 +49,7 @@ pub(super) struct Record {
 
 impl Record {
     fn works(&self) -> bool {
-        self.has_succeeded && self.served >= ENOUGH
+        self.successes > 0 && self.served >= ENOUGH
     }
 
     fn is_owed(&self, round: u32) -> bool {
@@ -75,7 +81,7 @@ impl Run {
         shared.listed.iter().any(|it| it.served < ENOUGH && it.failed < most_failures)
     }
 
-    /// True while a client is within the `wait` of a step, and the system answers its polls.
+    /// True while a client is within the `wait` of a step.
     #[doc(hidden)]
     pub fn is_polling(&self) -> bool {
         self.shared.lock().listed.iter().any(|record| !record.polling.is_empty())
@@ -85,6 +91,18 @@ impl Run {
     #[doc(hidden)]
     pub fn longest_polling(&self) -> Duration {
         self.workload.flow.iter().map(|step| step.longest_wait).sum::<Duration>() * ENOUGH
+    }
+
+    /// `recovery` has passed, and the flow has spent some of it polling.
+    #[doc(hidden)]
+    pub fn begin_overtime(&self) {
+        self.shared.lock().overtime = Overtime::UnderWay;
+    }
+
+    /// True if a request that is owed has failed since [`Run::begin_overtime`].
+    #[doc(hidden)]
+    pub fn has_failed_in_overtime(&self) -> bool {
+        self.shared.lock().overtime == Overtime::Forfeited
     }
 
     /// From now on, those of the workload's `requests` that have worked so far are expected to.
@@ -197,18 +215,6 @@ impl Client {
         }
     }
 
-    /// A poll that fails ends its step. So a step that outlasts the timeout of one poll is getting answers.
-    async fn poll(&mut self, index: usize, part: usize) -> Result<(), Failure> {
-        let mut step = pin!(self.session.visit(part));
-        if let Ok(answer) = timeout(self.run.workload.settings.timeout + GRACE, step.as_mut()).await {
-            return answer;
-        }
-        self.run.shared.lock().listed[index].polling.insert(self.process);
-        let answer = step.await;
-        self.run.shared.lock().listed[index].polling.remove(&self.process);
-        answer
-    }
-
     pub(super) async fn send_listed(&mut self, index: usize) -> Result<Value, Failure> {
         let (workload, machine) = (self.run.workload.clone(), self.session.target().name.clone());
         let (request, round) = (&workload.listed[index], self.run.shared.lock().round);
@@ -218,10 +224,9 @@ impl Client {
         let is_sent =
             workload.flow.get(index).is_none_or(|step| self.session.walk.values_for(step).is_some());
         let pending = is_sent.then(|| self.invoke_as("request", &request.title, None, Value::Null));
+        let waits = workload.flow.get(index).is_some_and(|step| step.waits);
+        self.run.shared.lock().listed[index].polling.extend(waits.then_some(self.process));
         let answer = match request.part {
-            Some(part) if workload.flow.get(part).is_some_and(|step| step.waits) => {
-                self.poll(index, part).await
-            }
             Some(part) => self.session.visit(part).await,
             None => self.session.send(&request.key).await.map(drop),
         };
@@ -230,18 +235,26 @@ impl Client {
             Some(pending) => self.complete(pending, answer),
             None => answer,
         };
-        let record = &mut self.run.shared.lock().listed[index];
-        record.has_succeeded |= answer.is_ok();
+        let Shared { listed, overtime, .. } = &mut *self.run.shared.lock();
+        let record = &mut listed[index];
+        record.polling.remove(&self.process);
+        record.successes += u32::from(answer.is_ok());
+        let is_late = *overtime != Overtime::NotBegun && record.is_owed(round);
         if matches!(answer, Ok(_) | Err(Failure::Declined(_))) {
             // A client that has lost its session logs in again, and only then shows whether its flow works.
             let lacks_a_login =
                 answer.as_ref().is_err_and(|it| matches!(it.reason().sign, Some(Sign::Http(401 | 403))));
             let tries_again =
                 lacks_a_login && request.part.is_some() && record.turned_away.insert((round, self.process));
-            let round = if tries_again { 0 } else { round };
+            // The overtime is for a result that takes long, and not for one that no longer comes.
+            let lacks_its_result = is_late && waits && answer.is_err() && record.successes >= ENOUGH;
+            let round = if tries_again || lacks_its_result { 0 } else { round };
             (record.served, record.round) = (record.served + 1, record.round.max(round));
         } else {
             record.failed += 1;
+            if is_late {
+                *overtime = Overtime::Forfeited;
+            }
         }
         if let Err(failure) = &answer {
             record.last_failure = format!("{failure} ({machine})");

@@ -98,6 +98,7 @@ struct Shared {
     complaints: BTreeMap<&'static str, String>,
     /// One for each of the workload's `requests`.
     listed: Vec<listed::Record>,
+    overtime: listed::Overtime,
     health: BTreeMap<String, health::Health>,
     /// The ids of operations that were answered with a no, if the workload has bounds.
     declined: BTreeSet<u64>,
@@ -182,6 +183,7 @@ impl Run {
     pub fn start_over(&self) {
         let mut shared = self.shared.lock();
         shared.round += 1;
+        shared.overtime = listed::Overtime::NotBegun;
         shared.working.clear();
         // A watch that is dead looks like one to which nothing happens.
         shared.has_seen_data &= self.workload.kind != Kind::Watch;
