@@ -2,7 +2,8 @@
 //! while a worker finishes another step's job. A large application has many, so they follow the sweep. Pure.
 
 use crate::jobs::is_a_worker;
-use crate::rehearsal::{Effect, Rehearsal};
+use crate::lab::Asset;
+use crate::rehearsal::{Effect, Rehearsal, Touch};
 use seedstorm_protocols::trace::Event;
 
 impl Rehearsal {
@@ -12,10 +13,25 @@ impl Rehearsal {
         let is_unexplained = profile.effect == Effect::Unknown && !profile.may_work_late;
         // The statements count too, since a job that a step enqueues may have left its queue before the stores are read.
         let mut statements = profile.own.iter().filter(|event| !self.is_forwarded(step, event));
+        let is_a_renewal = self.only_renews_a_session(step);
+        let renews = |event: &Event| {
+            let is_of_sessions =
+                |table: &String| self.session_tables.iter().any(|asset| asset.name() == table);
+            let is_plain = !event.is_external && !event.statement.is_opaque;
+            is_a_renewal && is_plain && self.tables_written(event).into_iter().all(is_of_sessions)
+        };
         !is_unexplained
-            && !self.changes_data(step)
-            && statements.all(|event| self.is_only_for_sessions_and_caches(event))
+            && (!self.changes_data(step) || is_a_renewal)
+            && statements.all(|event| self.is_only_for_sessions_and_caches(event) || renews(event))
             && (!profile.may_work_late || self.are_late_writes_by_workers(step))
+    }
+
+    /// Whether a step is a page whose only changes are updates in a table of sessions.
+    fn only_renews_a_session(&self, step: usize) -> bool {
+        let is_a_renewal = |(asset, touch): &(Asset, Touch)| {
+            self.session_tables.contains(asset) && matches!(touch, Touch::Updated(_))
+        };
+        self.profiles[step].is_safe && self.data_changes(&self.profiles[step]).all(is_a_renewal)
     }
 
     /// Whether an event is known to change nothing else.
@@ -63,9 +79,8 @@ impl Rehearsal {
 mod tests {
     use super::*;
     use crate::fixtures::{DATABASE, WEB, WORKER};
-    use crate::lab::Asset;
     use crate::observation::Refusal;
-    use crate::rehearsal::{Credentials, Footprint, StepProfile, Touch};
+    use crate::rehearsal::{Credentials, Footprint, StepProfile};
 
     fn write(actor: usize, table: &str) -> Event {
         crate::fixtures::write(actor, DATABASE, table)
@@ -106,6 +121,27 @@ mod tests {
         assert!(!is_incidental(page_that_writes("wallets")));
         assert!(is_incidental(page_that_writes("tickets")));
         assert!(!is_incidental(page_that_writes("sessions")));
+    }
+
+    #[test]
+    fn a_table_of_sessions_defers_only_a_page_that_updates_it() {
+        let table = Asset::Table(DATABASE, "tokens".into());
+        let update = || Touch::Updated("used".into());
+        for (is_safe, touch, expected) in
+            [(true, update(), true), (false, update(), false), (true, Touch::Added, false)]
+        {
+            let step = StepProfile {
+                is_safe,
+                changes: [(table.clone(), touch)].into(),
+                ..page_that_writes("tokens")
+            };
+            let rehearsal = Rehearsal {
+                profiles: vec![step],
+                session_tables: [table.clone()].into(),
+                ..Rehearsal::default()
+            };
+            assert_eq!(rehearsal.is_incidental_step(0), expected);
+        }
     }
 
     #[test]

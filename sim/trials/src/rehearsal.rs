@@ -181,8 +181,11 @@ pub struct Rehearsal {
     pub(crate) bookkeeping: Footprint,
     /// The keys and files that reads write, and whose loss changes no read.
     pub(crate) caches: BTreeSet<Asset>,
-    /// Those of [`Self::sessions`] that an experiment has confirmed.
+    /// The keys among [`Self::sessions`] that an experiment has confirmed.
     pub(crate) session_keys: BTreeSet<Asset>,
+    /// The same for tables. Those often hold data too, such as the keys of an API, so they only order the trials of pages.
+    #[serde(skip_serializing_if = "BTreeSet::is_empty")]
+    pub(crate) session_tables: BTreeSet<Asset>,
     pub(crate) credentials: Option<Credentials>,
     /// What the application sends by itself while it starts and in the minutes after that, if that is known.
     pub(crate) start: Option<Vec<Event>>,

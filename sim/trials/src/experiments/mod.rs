@@ -24,7 +24,7 @@ mod sessions;
 mod start;
 mod writes;
 
-use crate::lab::{Lab, StoreLocations};
+use crate::lab::{Asset, Lab, StoreLocations};
 use crate::observation::Answer;
 use crate::player::user::{go_on, pause_after};
 use crate::rehearsal::{Footprint, PAUSE, Rehearsal, StepProfile};
@@ -180,7 +180,9 @@ async fn experiment(lab: &impl Lab, Visit { mut rehearsal, answers, walk }: Visi
     all.credentials = credentials::find(lab, all, (answers, &walk)).await;
     casting::cast(all, answers);
     all.second_user = second_user::find(lab, all, answers).await;
-    all.session_keys = sessions::find(lab, all, &walk).await;
+    let sessions = sessions::find(lab, all, &walk).await;
+    (all.session_keys, all.session_tables) =
+        sessions.into_iter().partition(|asset| matches!(asset, Asset::Keys(..)));
     all.caches = caches::find(lab, all, walk).await;
     casting::cast(all, answers);
     all.key_names = repetitions::find(lab, all).await;

@@ -22,8 +22,8 @@ pub(super) async fn find(lab: &impl Lab, rehearsal: &Rehearsal, walk: &Walk) -> 
     sessions
 }
 
-/// A table matters if pages renew its rows, since each of those would be on trial. The accounts of guests pass both tests
-/// too, but commands change other columns of them than pages do.
+/// A table matters if pages renew its rows, since each of those would be in the sweep. The accounts of guests pass both
+/// tests too, but commands change other columns of them than pages do.
 fn is_a_candidate(rehearsal: &Rehearsal, asset: &Asset) -> bool {
     let columns = |are_pages: bool| {
         let steps = rehearsal.profiles.iter().filter(|step| step.is_safe == are_pages);

@@ -285,7 +285,12 @@ impl SimulatedLab<'_> {
             }
             Asset::Keys(machine, pattern) | Asset::Table(machine, pattern) => {
                 let mut servers = std::mem::take(&mut self.stores.borrow_mut().servers);
+                // Keys in one server of a machine may be named like a table in another.
+                let wants_keys = matches!(asset, Asset::Keys(..));
                 for server in servers.iter_mut().filter(|it| it.0.machine == machine) {
+                    if server.0.login.protocol.store().is_some_and(|store| store.has_keys != wants_keys) {
+                        continue;
+                    }
                     let pattern = pattern.clone();
                     let _ = self
                         .with_store(server, |store| Box::pin(async move { store.lose(&pattern).await }))
