@@ -29,6 +29,10 @@ const READS_IN_A_BOOT: u32 = 4;
 const BOOTS_IN_A_CONFIRMATION: u32 = 2;
 /// Confirmations may reserve this part of a campaign's time.
 const RESERVED_PART: u32 = 2;
+/// Once the verdict stands, a confirmation may take this part of the time that is left, or so many times as long as the
+/// longest before it.
+const PART_OF_A_LATER_CONFIRMATION: u32 = 2;
+const TIMES_THE_LONGEST: u32 = 2;
 /// Thorough trials come again and again. Noise passes for damage now and then, so it must not have a try in each of them.
 const MOST_REFUTATIONS: u8 = 2;
 const REFUTED: &str =
@@ -54,6 +58,8 @@ pub(super) struct Suspects {
     /// The causes and the sentences that were announced, and for each that was confirmed the seed that has done so.
     announced: (BTreeSet<u64>, BTreeSet<String>),
     confirmed: BTreeMap<u64, u64>,
+    /// The causes whose confirmation has outlasted its allowance. They stay unconfirmed.
+    too_dear: BTreeSet<u64>,
     /// By [`Suspicion::stack`], the cause that has first been seen with it.
     by_stack: BTreeMap<u64, u64>,
     /// How often a thorough trial has suspected a column that its confirmation has then masked, and whether wholly.
@@ -107,7 +113,17 @@ impl Suspects {
     }
 
     fn is_to_confirm(&self, suspicion: &Suspicion) -> bool {
-        !suspicion.is_only_stored && !self.confirmed.contains_key(&suspicion.cause)
+        let Suspicion { cause, is_only_stored, .. } = suspicion;
+        !is_only_stored && !self.confirmed.contains_key(cause) && !self.too_dear.contains(cause)
+    }
+
+    /// How much of the time that is `left` the next confirmation may take. One may need many times as long as the others,
+    /// and must not keep the campaign from them. But until a cause is confirmed, nothing matters more.
+    fn allowance(&self, left: Duration) -> Duration {
+        match self.longest.filter(|_| !self.confirmed.is_empty()) {
+            Some(longest) => (left / PART_OF_A_LATER_CONFIRMATION).max(longest * TIMES_THE_LONGEST).min(left),
+            None => left,
+        }
     }
 
     pub(super) fn has_any_to_confirm(&self) -> bool {
@@ -278,9 +294,14 @@ impl Campaign<'_> {
         let (began, _shown) =
             (Instant::now(), Confirming::new(format!("seed {seed} runs again, to confirm what it has seen")));
         let task = Task::of_seed(self.options, plan.clone(), false);
-        let deadline = SystemTime::now().checked_add(self.crew.left());
-        let mut answer = attempt::confirm(self.options, &mut self.crew.take(job), &task, deadline)?;
+        let allowance = self.options.lasts.map(|_| self.suspects.lock().allowance(self.crew.left()));
+        let deadline = SystemTime::now().checked_add(allowance.unwrap_or(self.crew.left()));
+        let answer = attempt::confirm(self.options, &mut self.crew.take(job), &task, deadline);
         let mut suspects = self.suspects.lock();
+        let Some(mut answer) = answer else {
+            suspects.too_dear.insert(suspicion.cause);
+            return Some(Fate::Skipped);
+        };
         let scout = suspects.waiting.remove(&seed)?.answer;
         suspects.longest = suspects.longest.max(Some(began.elapsed()));
         let (origin, mut others) = (scout.result.record().origin, scout.evidence.suspicions.clone());
@@ -358,6 +379,18 @@ impl Campaign<'_> {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn only_a_campaign_that_has_failed_gives_up_a_dear_confirmation() {
+        let seconds = Duration::from_secs;
+        let mut suspects = Suspects { longest: Some(seconds(50)), ..Suspects::default() };
+        assert_eq!(suspects.allowance(seconds(400)), seconds(400));
+        suspects.confirmed.insert(1, 4);
+        assert_eq!([400, 120, 70].map(|left| suspects.allowance(seconds(left))), [200, 100, 70].map(seconds));
+        suspects.too_dear.insert(2);
+        let is_open = |cause| suspects.is_to_confirm(&Suspicion { cause, ..Suspicion::default() });
+        assert_eq!([1, 2, 3].map(is_open), [false, false, true]);
+    }
 
     #[test]
     fn suspicions_with_one_stack_get_one_confirmation_whatever_their_signatures() {
