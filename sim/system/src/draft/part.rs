@@ -177,14 +177,14 @@ impl Part {
         self.is_application() && (self.health_url().is_some() || self.port().is_some_and(is_published))
     }
 
-    /// The least is the likeliest to be what users talk to, and to speak HTTP. Without a proxy in the stack, they
-    /// can reach only a published port.
+    /// The least is the likeliest to be what users talk to, and to speak HTTP. A port that is merely exposed says little,
+    /// unless the stack has a proxy through which they can reach it.
     pub(super) fn rank(&self, has_a_proxy: bool) -> impl Ord + use<> {
         let is_certain =
             self.health_url().is_some() || self.port().is_some_and(|port| WEB_PORTS.contains(&port));
         let is_private = self.service.published.is_empty();
         (
-            is_private && !has_a_proxy,
+            is_private && !has_a_proxy && self.health_url().is_none(),
             !is_certain,
             self.role.is_some(),
             is_private,

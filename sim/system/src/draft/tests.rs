@@ -170,7 +170,7 @@ fn a_flow_goes_to_a_service_that_users_can_reach() {
     let checked = "healthcheck: { test: [CMD, curl, 'http://localhost:8080/'] }";
     for (services, machine) in [
         (format!("{api}, shop: {{ image: shop, expose: [8080] }}"), "api"),
-        (format!("{api}, shop: {{ image: shop, {checked} }}"), "api"),
+        (format!("{api}, shop: {{ image: shop, {checked} }}"), "shop"),
         (format!("{api}, shop: {{ image: shop, ports: [8080] }}"), "shop"),
         ("web: { image: nginx, ports: [80] }, shop: { image: shop, expose: [8080] }".to_owned(), "shop"),
     ] {
