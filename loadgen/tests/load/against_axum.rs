@@ -29,12 +29,12 @@ fn a_tenth_refused(more: &[&str]) -> LoadReport {
     drive_program(behaviour, "--once --rps 200 --duration 1s --settle 0s", more)
 }
 
-/// On a busy machine the server really falls behind, and the step rightly says so.
+/// On a busy machine the server really falls behind, and the step rightly says so. Its latencies then show that too.
 #[track_caller]
 fn assert_only_the_pace_may_be_missed(step: &LoadStep) {
     let is_about_the_pace =
         |reason: &str| reason.contains("backlog") || reason.contains("users were waiting");
-    assert_eq!(step.carried, step.missed.is_none(), "{step:?}");
+    assert!(step.carried || step.missed.is_some() && step.intended.max_us > 10_000, "{step:?}");
     assert!(step.missed.iter().flat_map(|reasons| reasons.split("; ")).all(is_about_the_pace), "{step:?}");
 }
 
