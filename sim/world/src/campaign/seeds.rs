@@ -31,12 +31,9 @@ impl Campaign<'_> {
     fn left_for_seeds(&self) -> Duration {
         let lasts = self.options.lasts.filter(|_| self.shrinks && self.has_failed.load(Ordering::Relaxed));
         let for_shrinking = LONGEST_SHRINKING.min(lasts.unwrap_or_default() / LAST_PART);
-        // A smaller case needs a boot of its own.
-        self.crew.left().saturating_sub(if self.boot() < for_shrinking {
-            for_shrinking
-        } else {
-            Duration::ZERO
-        })
+        // The files of a smaller case need a boot of their own, and the search needs as long at least.
+        let is_enough = self.boot() < for_shrinking / 2;
+        self.crew.left().saturating_sub(if is_enough { for_shrinking } else { Duration::ZERO })
     }
 
     fn is_over(&self, patience: &Patience) -> bool {
