@@ -9,7 +9,7 @@ use crate::player::user::pause_of_a_poll;
 use crate::rehearsal::{Effect, Rehearsal};
 use crate::scene::{Depth, Fault, Order, Request, Scene};
 use crate::setting::Setting;
-use crate::state::{Change, Table};
+use crate::state::{Change, Table, has_date};
 use seedstorm_plan::TrialKind;
 use seedstorm_protocols::trace::{Act, Listener, Peer};
 use seedstorm_template::secrets::is_secret;
@@ -150,7 +150,7 @@ fn signs_of(
             |sign: &(Read, String)| usual(order).is_some_and(|it| count(&it, sign) != count(seen, sign));
         let own = Vec::from_iter(changes.iter().flat_map(|it| values_in(rehearsal, it, lab)).filter(tells));
         is_decisive &= !own.is_empty();
-        signs.extend(own);
+        signs.extend(without_dates(own));
     }
     let damaged = damage.changes.iter().filter_map(|it| read_of(rehearsal, it));
     let mut reads = BTreeMap::from_iter(
@@ -164,6 +164,14 @@ fn signs_of(
             .push(json!({ "text": sign.1, "damaged": count(seen, sign), "usual": usual }));
     }
     (reads, is_decisive)
+}
+
+/// Real processes run on another day. So dates stay only if nothing else shows the damage.
+fn without_dates(mut signs: Vec<(Read, String)>) -> Vec<(Read, String)> {
+    if signs.iter().any(|(_, text)| !has_date(text)) {
+        signs.retain(|(_, text)| !has_date(text));
+    }
+    signs
 }
 
 /// What the script knows of a step. It has only the requests that are `needed`.
@@ -193,4 +201,19 @@ fn values_in(rehearsal: &Rehearsal, change: &Change, lab: &impl Lab) -> Vec<(Rea
     let cells = cells.filter(|(column, _)| columns.is_empty() || columns.contains(column));
     let cells = cells.filter(|(column, it)| !is_secret(column) && lab.hide(it) == **it);
     cells.map(|(_, it)| (read, serde_json::from_str(it).unwrap_or_else(|_| it.clone()))).collect()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_date_is_a_sign_only_if_there_is_no_other() {
+        let signs =
+            |texts: &[&str]| Vec::from_iter(texts.iter().map(|text| ((3, false), (*text).to_owned())));
+        let (dates, others) =
+            (["01/02/2027", "2027-01-02", "Due on 2 Jan 2027"], ["Website", "2027", "12.50"]);
+        assert_eq!(without_dates(signs(&[dates, others].concat())), signs(&others));
+        assert_eq!(without_dates(signs(&dates)), signs(&dates));
+    }
 }
